@@ -23,6 +23,7 @@ use tokio::time::{sleep, timeout};
 use tokio_rustls::TlsAcceptor;
 
 use crate::http::Site;
+use crate::http::access::Visitor;
 use crate::limits::answers::CountedBody;
 use crate::limits::head::MeteredStream;
 use crate::limits::{Connection, Exchange, Overload};
@@ -90,13 +91,15 @@ async fn welcome(
     site: Arc<Site>,
     stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
-    let stream = ClientStream::new(TcpStream::from_std(stream)?, limit(&connection, WRITE_TIMEOUT))?;
+    let stream = TcpStream::from_std(stream)?;
+    let visitor = site.access.visitor(&stream)?;
+    let stream = ClientStream::new(stream, limit(&connection, WRITE_TIMEOUT))?;
     match acceptor {
-        None => answer(stream, connection, site, stopping).await,
+        None => answer(stream, connection, site, visitor, stopping).await,
         Some(acceptor) => {
             let handshake = acceptor.accept_with(stream, |tls| tls.set_buffer_limit(Some(TLS_BUFFER_BYTES)));
             let stream = timeout(limit(&connection, PATIENCE), handshake).await??;
-            answer(stream, connection, site, stopping).await
+            answer(stream, connection, site, visitor, stopping).await
         }
     }
 }
@@ -109,6 +112,7 @@ async fn answer(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     connection: Arc<Connection>,
     site: Arc<Site>,
+    visitor: Visitor,
     stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
     let mut stream = MeteredStream::new(stream, connection.clone());
@@ -118,7 +122,8 @@ async fn answer(
         server.max_buf_size(HEAD).keep_alive(!connection.is_reserve);
         let service = service_fn(|request| {
             connection.head_bytes.store(0, Relaxed);
-            respond(request, &site, Exchange::new(connection.clone()).into()).map(Ok::<_, Infallible>)
+            respond(request, &site, visitor, Exchange::new(connection.clone()).into())
+                .map(Ok::<_, Infallible>)
         });
         let mut serving = std::pin::pin!(server.serve_connection(TokioIo::new(&mut stream), service));
         tokio::select! {
@@ -139,11 +144,13 @@ async fn answer(
 async fn respond(
     mut request: Request<Incoming>,
     site: &Arc<Site>,
+    visitor: Visitor,
     exchange: Arc<Exchange>,
 ) -> Response<CountedBody> {
     let changes_nothing = request.method().is_safe();
     request.extensions_mut().insert(exchange.clone());
-    let mut response = site.answer(request).await.map(|body| CountedBody::new(body, exchange.clone()));
+    let mut response =
+        site.answer(request, visitor).await.map(|body| CountedBody::new(body, exchange.clone()));
     if changes_nothing && let Err(overload) = response.body_mut().claim_now() {
         return overload.into_response().map(|body| CountedBody::new(body, exchange));
     }

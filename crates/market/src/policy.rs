@@ -1,11 +1,11 @@
 //! The flags that decide what a server promises.
 
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use althing::contract_net::message::Pricing;
 use althing::task_market::Config;
 use althing::task_market::server::Options;
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 
 #[derive(Args)]
@@ -50,6 +50,13 @@ impl PolicyFlags {
         Options::new(Config { pricing, keep: tidyings(self.keep), ..list }, self.lease)
             .with_retry_delay(self.retry_delay)
     }
+}
+
+/// The time in microseconds. No task is awarded that often, so this is above every token that was ever given out. JavaScript's
+/// numbers hold it until the year 2255.
+pub(crate) fn first_token() -> Result<u64> {
+    let now = UNIX_EPOCH.elapsed().context("the clock is before 1970")?;
+    u64::try_from(now.as_micros()).context("the clock is too far in the future")
 }
 
 /// How often the list is tidied in this time.

@@ -48,6 +48,21 @@ MCP_HEADERS = {
 }
 
 
+class Tokens:
+    """The probes count each task's tokens from 1. A server's tokens begin with that of its first award."""
+
+    def __init__(self) -> None:
+        self.first = 0
+
+    def note(self, answer: Any) -> None:
+        if isinstance(answer, dict) and not self.first:
+            self.first = answer.get("token", 0)
+
+    def fill_in(self, body: Any) -> Any:
+        has_token = isinstance(body, dict) and "token" in body
+        return {**body, "token": body["token"] + self.first - 1} if has_token else body
+
+
 def routes_and_tools(program: Path) -> Facts:
     address = free_address()
     with serving(program, ["serve", "--listen", address], address):
@@ -64,11 +79,13 @@ def routes_and_tools(program: Path) -> Facts:
 
 
 def requests(address: str, label: str, calls: list[tuple[str, str, Any]]) -> Facts:
+    tokens = Tokens()
     for number, (method, path, body) in enumerate(calls):
-        status, text = fetch(address, method, path, body)
+        status, text = fetch(address, method, path, tokens.fill_in(body))
         subject = f"{label} {number:02} {method} {path.partition('?')[0]}"
         yield f"{subject}: status {status}"
         if text.startswith(("{", "[")):
+            tokens.note(json.loads(text))
             yield from of_json(f"{subject} -> ", json.loads(text))
 
 
@@ -100,8 +117,10 @@ def tool_schemas(address: str) -> Facts:
 
 
 def tool_calls(address: str, label: str, calls: list[tuple[str, Any]]) -> Facts:
+    tokens = Tokens()
     for number, (name, arguments) in enumerate(calls):
-        result = call_mcp(address, "tools/call", {"name": name, "arguments": arguments})
+        result = call_mcp(address, "tools/call", {"name": name, "arguments": tokens.fill_in(arguments)})
+        tokens.note(result.get("structuredContent"))
         yield f"{label} {number} {name}: isError {json.dumps(result.get('isError'))}"
         yield from of_json(f"{label} {number} {name} -> ", result.get("structuredContent"))
 

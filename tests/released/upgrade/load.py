@@ -133,7 +133,8 @@ class Load:
         """How many leases of the late agents have run out, so that their tasks went to others."""
         awards = self.acknowledged().awards
         late = {(award.task, award.token) for award in awards if award.agent.startswith("late")}
-        return sum((award.task, award.token - 1) in late for award in awards)
+        latest = {award.task: award.token for award in sorted(awards, key=lambda award: award.token)}
+        return sum(token < latest[task] for task, token in late)
 
     def hold(self, name: str, release: threading.Event) -> tuple[Agent, Award]:
         """Takes a task of its own, and renews it until `release` is set."""

@@ -1,13 +1,11 @@
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use althing::task_market::Config;
 use althing::task_market::server::State;
 use althing_host::operator;
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::Args;
 
 use super::print;
-use crate::policy::PolicyFlags;
+use crate::policy::{PolicyFlags, first_token};
 use crate::program::AlthingMarket;
 
 #[derive(Args)]
@@ -24,9 +22,7 @@ pub(crate) struct Restore {
 impl Restore {
     pub(crate) fn run(&self) -> Result<()> {
         let policy = self.policy.options(Config::default()).policy();
-        // No task is awarded once per microsecond, so this is above every token that was ever given out.
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).context("the clock is before 1970")?;
-        let first_token = u64::try_from(now.as_micros()).context("the clock is too far in the future")?;
+        let first_token = first_token()?;
         self.restore.run(|state: State| state.restored(policy, first_token))?;
         Ok(print(
             "Tasks that were in progress are open again, and every earlier token is refused. Their programs may still run: \

@@ -4,11 +4,14 @@
 //! wants to be called by one of its own names, which a page of somebody else cannot have ("DNS rebinding"), and refuses the
 //! requests of such pages.
 
+use std::io;
 use std::net::{IpAddr, SocketAddr};
 
+use althing_host::operator::is_own_user;
 use axum::http::header::{AUTHORIZATION, HOST, HeaderMap, ORIGIN};
 use axum::http::uri::Authority;
 use axum::http::{HeaderName, StatusCode};
+use tokio::net::TcpStream;
 
 use super::answer::Failure;
 use crate::service::Caller;
@@ -22,6 +25,17 @@ pub(crate) struct Access {
     pub names: Vec<String>,
     /// Who needs a token. Without this, nobody does.
     pub tokens: Option<Tokens>,
+    /// Whether only the server's own user and root may use the list. Other users of this computer can connect too, and their
+    /// tasks would run with the rights of an agent.
+    pub is_private: bool,
+}
+
+/// Who is at the other end of a connection.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Visitor {
+    Welcome,
+    /// Another user, on a private server.
+    Stranger,
 }
 
 /// The header `Authorization`. It is empty if there is none.
@@ -39,7 +53,18 @@ fn text(headers: &HeaderMap, name: HeaderName) -> Result<Option<&str>, Failure> 
     }
 }
 
+impl Visitor {
+    pub(super) fn check(self) -> Result<(), Failure> {
+        let advice = "another user runs this server. Call it as that user, or ask them to start it with --tokens and to give you one";
+        if self == Self::Stranger { Err(Failure::new(StatusCode::FORBIDDEN, advice)) } else { Ok(()) }
+    }
+}
+
 impl Access {
+    pub(crate) fn visitor(&self, stream: &TcpStream) -> io::Result<Visitor> {
+        Ok(if self.is_private && !is_own_user(stream)? { Visitor::Stranger } else { Visitor::Welcome })
+    }
+
     /// Refuses what comes from the pages of others.
     pub(super) fn check_origin(&self, headers: &HeaderMap) -> Result<(), Failure> {
         let host = text(headers, HOST)?.unwrap_or_default();

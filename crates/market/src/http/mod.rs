@@ -35,13 +35,13 @@ use tower_service::Service as _;
 use crate::mcp;
 use crate::replica::Replica;
 use crate::service::Service;
-use access::Access;
+use access::{Access, Visitor};
 use answer::Failure;
 pub(crate) use limit::BODY;
 
 /// Answers all requests to a list. Access is checked here and not in middleware, which axum would copy for each request.
 pub(crate) struct Site {
-    access: Access,
+    pub(crate) access: Access,
     /// What anybody may see.
     public: Router,
     /// What needs a token, if the server has tokens. Handlers find the `Caller` among the extensions of the request.
@@ -59,13 +59,13 @@ impl Site {
         Arc::new(Self { access, public, tasks })
     }
 
-    pub(crate) async fn answer(self: &Arc<Self>, request: Request<Incoming>) -> Response {
+    pub(crate) async fn answer(self: &Arc<Self>, request: Request<Incoming>, visitor: Visitor) -> Response {
         if let Err(failure) = self.access.check_origin(request.headers()) {
             return failure.into_response();
         }
         let path = request.uri().path();
         if path == mcp::PATH || (path.starts_with("/v1/") && path != openapi::PATH) {
-            self.answer_caller(request).await.into_response()
+            self.answer_caller(request, visitor).await.into_response()
         } else {
             self.public.clone().call(request).await.into_response()
         }
@@ -74,7 +74,12 @@ impl Site {
     /// Finds out who makes a request, and only then reads its body.
     ///
     /// A token may be removed while its owner waits. So it is checked again before the answer, and before each part of a stream.
-    async fn answer_caller(self: &Arc<Self>, request: Request<Incoming>) -> Result<Response, Failure> {
+    async fn answer_caller(
+        self: &Arc<Self>,
+        request: Request<Incoming>,
+        visitor: Visitor,
+    ) -> Result<Response, Failure> {
+        visitor.check()?;
         let (mut head, body) = request.into_parts();
         let header = access::authorization(&head.headers)?;
         head.extensions.insert(self.access.caller(&header)?);

@@ -158,7 +158,7 @@ async def cancel(url):
             await asyncio.sleep(0.02)
         [task] = (await manager("post_tasks", tasks=[{"title": "a", "needs": ["dora"]}]))["tasks"]
         work = await manager("ask_for_work", agent="eve", can=["dora"], cost=2)
-        assert (work["task"], work["token"]) == (task, 1), work
+        assert work["task"] == task and "previous" not in work, work
     print("A cancelled call wins no task.")
 
 

@@ -103,13 +103,19 @@ def split(stage: Stage) -> str:
     return "it has split its task as `next` says"
 
 
+def token_in(conversation: str) -> int:
+    """The token that came with task 1, or 0 before the model has asked for work."""
+    found = re.search(r"task 1 and token (\d+)", conversation)
+    return int(found[1]) if found else 0
+
+
 def tools(stage: Stage) -> str:
     sh("althing-market post --title Answer")
     client = stage.client
-    stage.model.script = lambda _: [
+    stage.model.script = lambda conversation: [
         *client.discover,
         client.mcp("ask_for_work", {"agent": "ada"}),
-        client.mcp("deliver_result", {"agent": "ada", "task": 1, "token": 1, "result": "yes"}),
+        client.mcp("deliver_result", {"agent": "ada", "task": 1, "token": token_in(conversation), "result": "yes"}),
     ]
     stage.converse()
     assert task(1).get("result") == "yes", task(1)
@@ -127,9 +133,11 @@ def recipe(stage: Stage) -> str:
     stage.model.script = lambda conversation: [
         *client.discover,
         client.mcp("ask_for_work", {"agent": "ada"}),
-        client.shell("althing-market worktree 1 1 --name ada"),
+        client.shell(f"althing-market worktree 1 {token_in(conversation)} --name ada"),
         *stage.greet(conversation),
-        client.shell("althing-market merge 1 1 --name ada --check 'sh check.sh' --result done --cost 12"),
+        client.shell(
+            f"althing-market merge 1 {token_in(conversation)} --name ada --check 'sh check.sh' --result done --cost 12"
+        ),
     ]
     stage.converse()
     assert_merged()

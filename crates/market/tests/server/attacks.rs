@@ -116,13 +116,13 @@ fn an_agent_needs_its_own_token() {
     assert_refused(send("POST", "/v1/work", &bob, json!({ "agent": "ada" })), 403, "belongs to `bob`");
     assert_eq!(send("POST", "/v1/work", &ada, json!({})).1["task"], 1);
     for path in ["renew", "result", "give-back"] {
-        let mut body = json!({ "agent": "ada", "token": 1 });
+        let mut body = json!({ "agent": "ada", "token": server.token(1) });
         if path == "result" {
             body["result"] = json!("stolen");
         }
         assert_refused(send("POST", &format!("/v1/tasks/1/{path}"), &bob, body), 403, "cannot act as `ada`");
     }
-    let stolen = json!({ "token": 1, "result": "stolen" });
+    let stolen = json!({ "token": server.token(1), "result": "stolen" });
     assert_refused(send("POST", "/v1/tasks/1/result", &bob, stolen), 409, "no longer belongs to `bob`");
     assert_refused(send("DELETE", "/v1/tasks/1", &ada, json!(null)), 403, "may not cancel");
 

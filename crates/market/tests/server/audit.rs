@@ -54,7 +54,8 @@ fn only_a_server_of_this_release_violates_the_contract_by_a_difference() {
     let server = Server::start(&["--record", folder.path().to_str().expect("it is UTF-8")]);
     server.must("/v1/tasks", &json!({ "title": "a" }));
     drop(server);
-    let files = recordings(folder.path());
+    let mut files = recordings(folder.path());
+    files.retain(|file| !file.ends_with(".gitignore"));
     assert_eq!(audit(&files).0, Some(0));
 
     let original = fs::read_to_string(&files[0]).expect("it is text");

@@ -18,6 +18,7 @@ if [ -z "$task" ]; then
     read -r work || exit
     task=${work#*'"task":'} token=${work#*'"token":'}
     export task="${task%%[,\}]*}" token="${token%%[,\}]*}"
+    case $work in *'"previous":'*) is_first=0 ;; *) is_first=1 ;; esac
 fi
 beat() {
     read -r time _ </proc/uptime
@@ -41,7 +42,7 @@ flee() {
 
 /// Runs for half a second, except on the first attempt at an odd-numbered task. That one takes longer than a lease.
 pub(crate) const SHORT_OR_LONG: &str =
-    "length=$((token == 1 && task % 2 ? 150 : 10)); for _ in $(seq $length); do beat; sleep 0.05; done";
+    "length=$((is_first && task % 2 ? 150 : 10)); for _ in $(seq $length); do beat; sleep 0.05; done";
 
 /// `althing-market work` as a process.
 pub(crate) struct Work(pub(crate) Child);

@@ -42,12 +42,16 @@ fn small_server() -> Server {
 }
 
 fn assert_task_can_finish(server: &Server) {
-    server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }));
-    call(server, "still_working", json!({ "agent": "ada", "task": 1, "token": 1 }));
+    server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": server.token(1) }));
+    call(server, "still_working", json!({ "agent": "ada", "task": 1, "token": server.token(1) }));
     // Delivering twice does no harm.
     let result = "x".repeat(200_000);
-    server.must("/v1/tasks/1/result", &json!({ "agent": "ada", "token": 1, "result": result }));
-    call(server, "deliver_result", json!({ "agent": "ada", "task": 1, "token": 1, "result": result }));
+    server.must("/v1/tasks/1/result", &json!({ "agent": "ada", "token": server.token(1), "result": result }));
+    call(
+        server,
+        "deliver_result",
+        json!({ "agent": "ada", "task": 1, "token": server.token(1), "result": result }),
+    );
 }
 
 #[test]
@@ -112,10 +116,11 @@ fn large_requests_in_progress_leave_room_for_running_tasks() {
     until("a large request is refused", || server.post("/v1/tasks", &large).0 == 503);
     server.must("/v1/tasks", &json!({ "title": "small" }));
     // Another task is delivered, so that the four requests go on waiting.
-    let task = server.work("bob")["task"].clone();
-    let mut delivery = json!({ "agent": "bob", "token": 1, "result": "x".repeat(200_000) });
+    let work = server.work("bob");
+    let task = &work["task"];
+    let mut delivery = json!({ "agent": "bob", "token": work["token"], "result": "x".repeat(200_000) });
     server.must(&format!("/v1/tasks/{task}/result"), &delivery);
-    delivery["task"] = task;
+    delivery["task"] = task.clone();
     call(&server, "deliver_result", delivery);
     drop(waiting);
     server.must("/v1/tasks", &large);
@@ -180,7 +185,7 @@ fn text_from_agents_is_escaped() {
     server.must("/v1/tasks", &task);
     server.work("ada");
     let why = format!("{GARBLING}\n       state: done");
-    server.must("/v1/tasks/1/give-back", &json!({ "agent": "ada", "token": 1, "why": why }));
+    server.must("/v1/tasks/1/give-back", &json!({ "agent": "ada", "token": server.token(1), "why": why }));
     harmless(&server.run(&["tasks"]));
     assert!(!harmless(&server.run(&["tasks", "1"])).contains("\n       state: done"));
     let parsed: Value =

@@ -52,7 +52,8 @@ fn a_pipe_waits_for_results_even_if_the_server_restarts() {
     let result = json!({ "agent": "ada", "token": work["token"], "result": [1] });
     server.must("/v1/tasks/1/result", &result);
     server.work("ada");
-    server.must("/v1/tasks/2/give-back", &json!({ "agent": "ada", "token": 1, "failed": true }));
+    server
+        .must("/v1/tasks/2/give-back", &json!({ "agent": "ada", "token": server.token(2), "failed": true }));
     let output = post.wait_with_output().expect("it has run");
     let tasks: Vec<Value> =
         text(&output).1.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();

@@ -16,7 +16,7 @@ fn a_killed_server_loses_nothing() {
     assert_eq!(server.work("ada")["task"], 1);
     server.restart();
     // The task still belongs to ada, and its result counts.
-    server.must("/v1/tasks/1/result", &json!({ "agent": "ada", "token": 1, "result": "done" }));
+    server.must("/v1/tasks/1/result", &json!({ "agent": "ada", "token": server.token(1), "result": "done" }));
     server.restart();
     let work = server.work("bob");
     assert_eq!((&work["task"], &work["results"]), (&json!(2), &json!({ "1": "done" })));

@@ -31,17 +31,17 @@ fn two_agents_work_through_tasks_that_depend_on_each_other() {
     assert_eq!(server.get("/v1/tasks/1").1["why"], "needs `python`; no connected agent offers it");
     let asked = Instant::now();
     let ada = server.must("/v1/work", &json!({ "agent": "ada", "can": ["python"], "cost": 5 }));
-    assert_eq!((&ada["task"], &ada["token"], &ada["price"]), (&json!(1), &json!(1), &json!(5)));
+    assert_eq!((&ada["task"], &ada["price"]), (&json!(1), &json!(5)));
     assert_eq!(ada["input"], json!({ "file": "a.py" }));
     assert_lease(&ada, 600, asked);
     // An agent that has lost its memory can go on.
     let busy = server.post("/v1/work", &json!({ "agent": "ada" }));
-    assert_eq!((&busy.1["tasks"][0]["token"], &busy.1["tasks"][0]["input"]), (&json!(1), &ada["input"]));
-    assert_refused(busy, 409, "already works on task 1 (token 1)");
+    assert_eq!((&busy.1["tasks"][0]["token"], &busy.1["tasks"][0]["input"]), (&ada["token"], &ada["input"]));
+    assert_refused(busy, 409, &format!("already works on task 1 (token {})", ada["token"]));
 
-    let renewed = server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }));
+    let renewed = server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": server.token(1) }));
     assert_eq!(renewed["seconds"], 600);
-    let result = json!({ "agent": "ada", "token": 1, "result": { "lines": 12 } });
+    let result = json!({ "agent": "ada", "token": server.token(1), "result": { "lines": 12 } });
     assert_eq!(server.must("/v1/tasks/1/result", &result), json!({ "paid": 5 }));
     assert_eq!(server.must("/v1/tasks/1/result", &result), json!({ "paid": 5 }), "repeating it does no harm");
 
@@ -49,11 +49,12 @@ fn two_agents_work_through_tasks_that_depend_on_each_other() {
     assert_eq!((&bob["task"], &bob["results"]), (&json!(2), &json!({ "1": { "lines": 12 } })));
     server.must(
         "/v1/tasks/2/give-back",
-        &json!({ "agent": "bob", "token": 1, "failed": true, "why": "too hard" }),
+        &json!({ "agent": "bob", "token": server.token(2), "failed": true, "why": "too hard" }),
     );
     let ada = server.work("ada");
-    assert_eq!((&ada["task"], &ada["token"], &ada["note"]), (&json!(2), &json!(2), &json!("too hard")));
-    server.must("/v1/tasks/2/result", &json!({ "agent": "ada", "token": 2, "result": "fine" }));
+    assert_eq!((&ada["task"], &ada["note"]), (&json!(2), &json!("too hard")));
+    assert!(ada["token"].as_u64() > bob["token"].as_u64());
+    server.must("/v1/tasks/2/result", &json!({ "agent": "ada", "token": server.token(2), "result": "fine" }));
 
     assert_eq!(server.send(&["DELETE", "/v1/tasks/3"], "").0, 204);
     assert_refused(server.send(&["DELETE", "/v1/tasks/2"], ""), 409, "task 2 is already done");
@@ -71,7 +72,8 @@ fn a_late_result_is_refused_with_the_reason() {
     let old = server.work("ada")["token"].as_u64().expect("a number");
     server.restart_with(&["--retry-delay", "0s"]); // Only ada's lease is short.
     let bob = server.work("bob"); // He waits until it is over.
-    assert_eq!((&bob["task"], &bob["token"]), (&json!(1), &json!(old + 1)));
+    let new = server.token(1);
+    assert!(bob["task"] == 1 && new > old, "{bob}");
     let deliver = |agent: &str, token: u64, result: &str| {
         server.post("/v1/tasks/1/result", &json!({ "agent": agent, "token": token, "result": result }))
     };
@@ -81,8 +83,8 @@ fn a_late_result_is_refused_with_the_reason() {
         &format!("task 1 no longer belongs to `ada` under token {old}"),
     );
     // Not even with the right token.
-    assert_refused(deliver("ada", old + 1, "late"), 409, "no longer belongs to `ada`");
-    assert_eq!(deliver("bob", old + 1, "in time").0, 200);
+    assert_refused(deliver("ada", new, "late"), 409, "no longer belongs to `ada`");
+    assert_eq!(deliver("bob", new, "in time").0, 200);
     assert_eq!(server.get("/v1/tasks/1").1["result"], "in time");
 }
 

@@ -10,6 +10,8 @@ mod clients;
 mod commands;
 mod common;
 mod data;
+#[cfg(target_os = "linux")]
+mod defaults;
 mod description;
 mod failures;
 mod founders;

@@ -114,8 +114,11 @@ fn assert_holders_keep_their_tasks(server: &Server, has_tail: bool, lease: u64) 
 fn assert_report_names_old_tasks(server: &Server) {
     let task =
         &server.must("/v1/tasks", &json!({ "title": "new", "needs": ["new"], "after": [1] }))["tasks"][0];
-    server.must("/v1/work", &json!({ "agent": "hal", "can": ["new"] }));
-    server.must(&format!("/v1/tasks/{task}/result"), &json!({ "agent": "hal", "token": 1, "result": "" }));
+    let work = server.must("/v1/work", &json!({ "agent": "hal", "can": ["new"] }));
+    server.must(
+        &format!("/v1/tasks/{task}/result"),
+        &json!({ "agent": "hal", "token": work["token"], "result": "" }),
+    );
 
     let (status, report) = server.get("/v1/report?from=1");
     assert_eq!((status, &report["run"]["tasks"]), (200, &json!(1)), "{report}");

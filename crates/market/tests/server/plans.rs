@@ -105,7 +105,8 @@ fn a_known_key_is_reported_with_its_state() {
     assert!(post_file(&server, twice).1.contains("several tasks of this plan have the key `t`"));
     let twice = server.must("/v1/tasks", &json!(vec![json!({ "title": "d", "key": "u" }); 2]));
     assert_eq!(twice["known"], json!([{ "task": 3, "key": "u", "state": "open", "differs": false }]));
-    let split = json!({ "agent": "ada", "token": 1, "tasks": [{ "title": "other work", "key": "u" }] });
+    let split =
+        json!({ "agent": "ada", "token": server.token(1), "tasks": [{ "title": "other work", "key": "u" }] });
     assert_refused(server.post("/v1/tasks/1/split", &split), 409, "another task has the key `u`");
 }
 
@@ -128,9 +129,11 @@ fn json_passes_through_as_written() {
     let mut work = String::new();
     server.open(&["POST", "/v1/work"], r#"{"agent": "ada"}"#).read_to_string(&mut work).expect("it answers");
     assert!(work.contains(value), "{work}");
+    let token =
+        work.split_once(r#""token":"#).and_then(|(_, rest)| rest.split(',').next()).expect("it has one");
     server.send(
         &["POST", "/v1/tasks/1/result"],
-        &format!(r#"{{"agent": "ada", "token": 1, "result": {value}}}"#),
+        &format!(r#"{{"agent": "ada", "token": {token}, "result": {value}}}"#),
     );
     assert_eq!(output(&server, &["tasks", "1", "--json"]).matches(value).count(), 2);
     assert_eq!(output(&server, &["tasks", "1"]).matches(value).count(), 2);
@@ -184,10 +187,10 @@ fn a_merge_counts_only_on_the_recorded_head() {
 fn a_parent_lets_go_of_its_file_and_continues_with_results_and_failures() {
     let server = Server::start(&[]);
     server.must("/v1/tasks", &json!({ "title": "goal", "touches": ["a"] }));
+    let work = server.work("ada");
     let split = |tasks: Value| {
-        server.post("/v1/tasks/1/split", &json!({ "agent": "ada", "token": 1, "tasks": tasks }))
+        server.post("/v1/tasks/1/split", &json!({ "agent": "ada", "token": work["token"], "tasks": tasks }))
     };
-    server.work("ada");
     assert_refused(split(json!([{ "title": "x", "after": [1] }])), 409, "`goal` would wait for itself");
     let tasks = json!([{ "title": "x", "touches": ["a"] }, { "title": "y", "attempts": 1 }]);
     assert_eq!(
@@ -198,7 +201,10 @@ fn a_parent_lets_go_of_its_file_and_continues_with_results_and_failures() {
     assert_eq!(server.get("/v1/tasks/1").1["state"], "waiting");
     deliver(&server, &server.work("ada"), json!({ "result": 7 }));
     server.work("ada");
-    server.must("/v1/tasks/3/give-back", &json!({ "agent": "ada", "token": 1, "failed": true, "why": "no" }));
+    server.must(
+        "/v1/tasks/3/give-back",
+        &json!({ "agent": "ada", "token": server.token(3), "failed": true, "why": "no" }),
+    );
     let work = server.work("bob");
     assert_eq!((&work["task"], &work["results"]), (&json!(1), &json!({ "2": 7 })));
     assert_eq!(work["subtasks"][1], json!({ "task": 3, "title": "y", "state": "failed", "note": "no" }));

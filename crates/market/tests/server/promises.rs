@@ -25,7 +25,10 @@ fn a_shorter_lease_applies_only_to_later_awards() {
     for agent in ["cleo", "dan"] {
         let work = server.work(agent);
         assert!(work["task"] == 2 && work["token"].as_u64() > earlier["token"].as_u64(), "{work}");
-        assert_eq!(server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }))["seconds"], 600);
+        assert_eq!(
+            server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": server.token(1) }))["seconds"],
+            600
+        );
         earlier = work;
     }
 }
@@ -39,7 +42,8 @@ fn every_server_tells_the_leaders_lease_and_the_next_leader_keeps_it() {
     let told = work["seconds"].as_u64().expect("it has a deadline").next_multiple_of(1_000);
     assert_lease(&work, told, asked);
     let renew = |server: &Server| {
-        server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }))["seconds"].as_u64()
+        server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": work["token"] }))["seconds"]
+            .as_u64()
     };
     assert_eq!(servers.iter().map(renew).collect::<Vec<_>>(), [Some(told); 3]);
     drop(servers.remove(told as usize / 1_000 - 1));
@@ -56,7 +60,7 @@ fn a_task_keeps_the_pricing_with_which_it_was_posted() {
         server.must("/v1/tasks", &json!({ "title": "c", "price_limit": 9 }));
         let price = |server: &Server| {
             let work = ask(server, "ada", 7, 60);
-            let result = json!({ "agent": "ada", "token": 1, "result": "" });
+            let result = json!({ "agent": "ada", "token": work["token"], "result": "" });
             assert_eq!(
                 server.must(&format!("/v1/tasks/{}/result", work["task"]), &result)["paid"],
                 work["price"]
@@ -84,23 +88,24 @@ fn cancelled(arguments: &[&str]) -> Server {
 fn a_cancelled_task_keeps_what_it_touches_until_its_agent_confirms() {
     for (route, field, status) in [("give-back", "why", 204), ("result", "result", 409)] {
         let server = cancelled(&[]);
+        let token = server.token(1);
         let confirm = |agent: &str, token: u64| {
             server
                 .post(&format!("/v1/tasks/1/{route}"), &json!({ "agent": agent, "token": token, field: "" }))
                 .0
         };
         assert_refused(
-            server.post("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 })),
+            server.post("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": token })),
             409,
             "give it back",
         );
         assert_eq!(ask(&server, "bob", 0, 0).get("task"), None);
         server.restart();
-        assert_eq!([confirm("bob", 1), confirm("ada", 2)], [status; 2]);
+        assert_eq!([confirm("bob", token), confirm("ada", token + 1)], [status; 2]);
         assert_eq!(ask(&server, "bob", 0, 0).get("task"), None);
         assert_eq!(server.get("/v1/tasks/1").1["state"], "cancelled");
         assert_eq!(server.get("/v1/tasks/2").1["why"], "waits for task 1, which touches `file`, too");
-        assert_eq!(confirm("ada", 1), status);
+        assert_eq!(confirm("ada", token), status);
         server.restart();
         assert_eq!(ask(&server, "bob", 0, 0)["task"], 2);
     }

@@ -77,7 +77,7 @@ fn tasks_wait_for_other_tasks_and_for_agents_that_fit() {
             list.contains("touches `file`") && list.contains("needs `deploy`; no connected agent"),
             "{list}"
         );
-        server.must("/v1/tasks/1/result", &json!({ "agent": "ada", "token": 1, "result": "" }));
+        server.must("/v1/tasks/1/result", &json!({ "agent": "ada", "token": server.token(1), "result": "" }));
         assert_eq!([task("ada", 5), task("bob", 5), task("dan", 0)], [Some(2), Some(3), None], "{through:?}");
     });
 }
@@ -100,7 +100,7 @@ fn a_task_fails_when_all_attempts_took_too_long() {
         });
         let history = server.get("/v1/tasks/1").1["history"].take();
         let tokens = history.as_array().into_iter().flatten().map(|attempt| &attempt["token"]);
-        assert_eq!(tokens.collect::<Vec<_>>(), [1, 2]);
+        assert_eq!(tokens.collect::<Vec<_>>(), [server.token(1) - 1, server.token(1)]);
     });
 }
 

@@ -42,7 +42,7 @@ fn programs_without_a_guard_are_noticed() {
 fn each_harm_once() -> Attempts {
     let watched = Watched::start(&["--lease", "1s", "--retry-delay", "0s"]);
     post(&watched, HARMS.into());
-    let start = || watched.work(&[], "[ $token = 1 ] && beats; beat; sleep 0.1; beat");
+    let start = || watched.work(&[], "[ $is_first = 1 ] && beats; beat; sleep 0.1; beat");
     let mut agents: Vec<_> = (0..HARMS).map(|_| start()).collect();
     until("all tasks have begun", || {
         let attempts = read(&watched.notes());

@@ -62,7 +62,7 @@ fn tasks_without_a_limit_are_paid_as_bid() {
     let server = Server::start_in(copy(Path::new(RELEASED)), &["--pricing", "second-price"]);
     for task in WITHOUT_LIMIT {
         assert_eq!(take(&server, "gil", "free")["task"], task);
-        let result = json!({ "agent": "gil", "token": 1, "result": "done" });
+        let result = json!({ "agent": "gil", "token": server.token(task), "result": "done" });
         assert_eq!(server.must(&format!("/v1/tasks/{task}/result"), &result)["paid"], 7);
     }
 }
@@ -98,7 +98,8 @@ fn old_tasks_keep_their_order_and_their_attempts() {
     assert_eq!(take(&server, "gil", "next")["results"], json!({ "1": { "words": 6 }, "10": "by bob" }));
     assert_eq!(take(&server, "hal", "blocked")["task"], 12);
     let again = take(&server, "ida", "again");
-    assert_eq!((&again["token"], &again["note"]), (&json!(2), &json!("no time")));
+    assert_eq!(again["note"], "no time");
+    assert!(again["token"].as_u64() > Some(1), "{again}");
 
     // The released server has freed what its cancelled tasks touched.
     let task = json!({ "title": "new", "needs": ["new"], "touches": ["freed-a", "freed-b"] });

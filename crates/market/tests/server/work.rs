@@ -64,7 +64,7 @@ fn nothing_of_a_program_outlives_its_attempt() {
         ("closes its output", "exec >&- 2>&-; beats"),
         ("prints 10 MB", "beat; beats & yes | head -c 10000000; sleep 600"),
         ("leaves something in another session", r#"setsid sh -c "$BEGIN beats" & noted; exit 1"#),
-        ("leaves something and has a result", "beats & noted; [ $token = 2 ]"),
+        ("leaves something and has a result", "beats & noted; [ $is_first = 0 ]"),
         ("starts itself again and again", &format!("{idle}; again; sleep 600")),
         ("does so in a new session each time", &format!("{idle}; flee; sleep 600")),
     ];

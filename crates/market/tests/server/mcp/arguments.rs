@@ -8,12 +8,13 @@ use crate::common::Server;
 /// Calls a tool with arguments as JSON text. Returns the message as it was sent.
 fn call_raw(server: &Server, tool: &str, arguments: &str) -> String {
     let parameters = format!(r#"{{"name":"{tool}","arguments":{arguments}}}"#);
-    event(
-        server.open(
+    let answer =
+        event(server.open(
             &HEAD,
             &format!(r#"{{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{parameters}}}"#),
-        ),
-    )
+        ));
+    server.note_award(&serde_json::from_str(&answer).expect("JSON"));
+    answer
 }
 
 #[test]
@@ -38,7 +39,7 @@ fn json_passes_through_as_written() {
     call_raw(
         &server,
         "deliver_result",
-        &format!(r#"{{"agent":"ada","task":1,"token":1,"result":{spaced}}}"#),
+        &format!(r#"{{"agent":"ada","task":1,"token":{},"result":{spaced}}}"#, server.token(1)),
     );
     assert_has(call_raw(&server, "read_task", r#"{"task":1}"#), "result");
     call_raw(&server, "edit_task", &format!(r#"{{"task":2,"changes":{{"input":{json}}}}}"#));
@@ -97,7 +98,7 @@ fn unambiguous_arguments_are_accepted() {
     call(
         &server,
         "give_task_back",
-        json!({ "agent": "ada", "task": "2", "token": 1.0, "failed": "True", "why": "no" }),
+        json!({ "agent": "ada", "task": "2", "token": server.token(2) as f64, "failed": "True", "why": "no" }),
     );
     assert_eq!(call(&server, "read_task", json!({ "task": 2 }))["history"][0]["outcome"], "failed");
 }

@@ -85,8 +85,8 @@ fn a_task_that_was_renewed_is_not_withdrawn() {
     let server = Server::start(&[]);
     let ada = Client::with_session(&server);
     post_for(&server, "ada");
-    output(ada.ask("ada"));
-    server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": 1 }));
+    let work = output(ada.ask("ada"));
+    server.must("/v1/tasks/1/renew", &json!({ "agent": "ada", "token": work["token"] }));
     ada.cancel();
     assert_eq!(state(&server), "in_progress");
 }

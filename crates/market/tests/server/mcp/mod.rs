@@ -38,7 +38,9 @@ fn request(method: &str, parameters: &Value) -> ([&'static str; 5], String) {
 /// Sends a request, with further headers. The answer is an event.
 fn send(server: &Server, headers: &[&str], method: &str, parameters: &Value) -> Value {
     let (head, body) = request(method, parameters);
-    serde_json::from_str(&event(server.open(&[&head, headers].concat(), &body))).expect("JSON")
+    let answer = serde_json::from_str(&event(server.open(&[&head, headers].concat(), &body))).expect("JSON");
+    server.note_award(&answer);
+    answer
 }
 
 /// The data of the event in an answer.
@@ -90,15 +92,18 @@ fn agents_can_do_everything_with_tools() {
 
     let asked = Instant::now();
     let work = call(&server, "ask_for_work", json!({ "agent": "ada", "cost": 5 }));
-    assert_eq!((&work["task"], &work["token"], &work["price"]), (&json!(1), &json!(1), &json!(5)));
+    assert_eq!((&work["task"], &work["price"]), (&json!(1), &json!(5)));
     assert_eq!(work["input"], json!(["a.py"]));
     assert_lease(&work, 600, asked);
     let next = work["next"].as_str().expect("a text");
-    assert!(next.contains(r#"deliver_result with agent "ada", task 1 and token 1"#), "{next}");
+    assert!(
+        next.contains(&format!(r#"deliver_result with agent "ada", task 1 and token {}"#, work["token"])),
+        "{next}"
+    );
     let nothing = call(&server, "ask_for_work", json!({ "agent": "bob", "wait": 0 }));
     assert_eq!((&nothing["unfinished"], nothing.get("task")), (&json!(2), None));
 
-    let holding = json!({ "agent": "ada", "task": 1, "token": 1 });
+    let holding = json!({ "agent": "ada", "task": 1, "token": server.token(1) });
     assert_eq!(call(&server, "still_working", holding.clone())["seconds"], 600);
     let with = |field: &str, value: Value| {
         let mut holding = holding.clone();
@@ -107,8 +112,9 @@ fn agents_can_do_everything_with_tools() {
     };
     call(&server, "give_task_back", with("why", json!("too hard")));
     let work = call(&server, "ask_for_work", json!({ "agent": "bob" }));
-    assert_eq!((&work["task"], &work["token"], &work["note"]), (&json!(1), &json!(2), &json!("too hard")));
-    let result = json!({ "agent": "bob", "task": 1, "token": 2, "result": { "lines": 12 } });
+    assert_eq!((&work["task"], &work["note"]), (&json!(1), &json!("too hard")));
+    assert!(work["token"].as_u64() > holding["token"].as_u64());
+    let result = json!({ "agent": "bob", "task": 1, "token": server.token(1), "result": { "lines": 12 } });
     assert_eq!(call(&server, "deliver_result", result)["paid"], 0);
     assert_problem(&server, "deliver_result", with("result", json!("late")), "no longer belongs to `ada`");
 
@@ -118,7 +124,11 @@ fn agents_can_do_everything_with_tools() {
     assert_eq!((&list["tasks"][0]["state"], &list["unfinished"]), (&json!("in_progress"), &json!(1)));
     thread::scope(|scope| {
         let waiting = scope.spawn(|| call(&server, "read_task", json!({ "task": 2, "wait": 60 })));
-        call(&server, "deliver_result", json!({ "agent": "ada", "task": 2, "token": 1, "result": "fine" }));
+        call(
+            &server,
+            "deliver_result",
+            json!({ "agent": "ada", "task": 2, "token": server.token(2), "result": "fine" }),
+        );
         assert_eq!(waiting.join().expect("it waits")["result"], "fine");
     });
     let end = call(&server, "ask_for_work", json!({ "agent": "ada", "wait": 0 }));
@@ -138,12 +148,16 @@ fn problems_are_results_that_a_model_can_read() {
         (
             "ask_for_work",
             json!({ "agent": "ada" }),
-            "already works on task 1 (token 1). If that is you, go on",
+            &*format!("already works on task 1 (token {}). If that is you, go on", server.token(1)),
         ),
         ("ask_for_work", json!({ "agent": "bob", "skills": [] }), "unknown field `skills`, expected one of"),
         ("post_tasks", json!({ "tasks": [{}] }), "missing field `title`"),
         ("post_tasks", json!({ "tasks": [{ "title": "b", "after": [9] }] }), "depends on task 9"),
-        ("still_working", json!({ "agent": "bob", "task": 1, "token": 1 }), "no longer belongs to `bob`"),
+        (
+            "still_working",
+            json!({ "agent": "bob", "task": 1, "token": server.token(1) }),
+            "no longer belongs to `bob`",
+        ),
         ("deliver_result", json!({ "agent": "ada", "task": 1, "token": 1 }), "missing field `result`"),
         ("read_task", json!({ "task": 2 }), "task 2 does not exist"),
     ] {
@@ -192,7 +206,11 @@ fn pages_of_others_and_thieves_are_refused() {
     };
     call(&ada, "post_tasks", json!({ "tasks": [{ "title": "a" }] }));
     assert_eq!(call(&ada, "ask_for_work", json!({}))["structuredContent"]["task"], 1);
-    let stolen = call(&bob, "deliver_result", json!({ "agent": "ada", "task": 1, "token": 1, "result": 0 }));
+    let stolen = call(
+        &bob,
+        "deliver_result",
+        json!({ "agent": "ada", "task": 1, "token": server.token(1), "result": 0 }),
+    );
     assert_eq!(stolen["content"][0]["text"], "your token belongs to `bob`, so you cannot act as `ada`");
     assert_eq!(call(&bob, "read_task", json!({ "task": 1 }))["structuredContent"]["agent"], "ada");
 }

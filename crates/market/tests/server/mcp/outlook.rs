@@ -68,7 +68,7 @@ fn arrange(server: &Server, hindrance: Hindrance, previous: u64) -> u64 {
         assert_eq!(work["task"], number);
 
         if hindrance != InProgress {
-            let reasons = json!({ "agent": agent, "token": 1, "later": hindrance != Declined });
+            let reasons = json!({ "agent": agent, "token": work["token"], "later": hindrance != Declined });
             server.must(&format!("/v1/tasks/{number}/give-back"), &reasons);
         }
     }

@@ -38,18 +38,26 @@ fn every_byte_of_a_long_task_can_be_read() {
     let task =
         json!({ "title": "\"".repeat(1_000), "key": "\\".repeat(1_000), "input": input, "touches": touches });
     call(&server, "post_tasks", json!({ "tasks": [task] }));
-    for token in 1..=4 {
-        let agent = format!("agent {token}");
+    for number in 1..=4 {
+        let agent = format!("agent {number}");
         let work = call(&server, "ask_for_work", json!({ "agent": agent }));
         assert!(work.get("input").is_none() && omitted(&work).contains(&"input"), "{work}");
         assert_next(&work, "call read_task with task 1 and its name as `part`");
         assert_problem(&server, "ask_for_work", json!({ "agent": agent }), "\"field\":\"input\"");
-        call(&server, "give_task_back", json!({ "agent": agent, "task": 1, "token": token, "why": note }));
+        call(
+            &server,
+            "give_task_back",
+            json!({ "agent": agent, "task": 1, "token": work["token"], "why": note }),
+        );
     }
     assert_eq!(read_part(&server, 1, "note"), server.get("/v1/tasks/1").1["note"]);
     assert!(omitted(&call(&server, "list_tasks", json!({}))["tasks"][0]).contains(&"note"));
     call(&server, "ask_for_work", json!({ "agent": "ada" }));
-    call(&server, "deliver_result", json!({ "agent": "ada", "task": 1, "token": 5, "result": result }));
+    call(
+        &server,
+        "deliver_result",
+        json!({ "agent": "ada", "task": 1, "token": server.token(1), "result": result }),
+    );
 
     let task = call(&server, "read_task", json!({ "task": 1 }));
     assert!(["input", "result", "history", "touches"].iter().all(|it| omitted(&task).contains(it)), "{task}");
@@ -74,7 +82,7 @@ fn results_that_do_not_fit_are_named() {
     for (task, bytes) in [(1, 100_000), (2, 10), (3, 7_000)] {
         server.must("/v1/tasks", &json!({ "title": "a" }));
         server.work("ada");
-        let result = json!({ "agent": "ada", "token": 1, "result": "x".repeat(bytes) });
+        let result = json!({ "agent": "ada", "token": server.token(task), "result": "x".repeat(bytes) });
         server.must(&format!("/v1/tasks/{task}/result"), &result);
     }
     let input = "y".repeat(7_500);

@@ -9,7 +9,7 @@ use crate::common::until;
 fn a_program_bids_for_a_kind_and_reports_what_results_and_failures_cost() {
     let bench = Bench::start(&[]);
     bench.post(&json!([{ "title": "a", "kind": "fix" }, { "title": "b" }]));
-    let script = r#"case $task-$token in
+    let script = r#"case $task-$run in
         1-1) echo 30 >"$ALTHING_COST"; exit 1 ;;
         1-2) echo 50 >"$ALTHING_COST" ;;
         *) echo much >"$ALTHING_COST" ;;
@@ -45,10 +45,14 @@ fn a_cost_counts_although_the_attempt_was_cancelled_or_split_first() {
     bench.mark("go-1");
     bench.await_mark("began-2");
     let subtask = json!({ "title": "c", "needs": ["another agent"] });
-    bench.server.must("/v1/tasks/2/split", &json!({ "agent": "ada", "token": 1, "tasks": [subtask] }));
+    bench
+        .server
+        .must("/v1/tasks/2/split", &json!({ "agent": "ada", "token": bench.token(2), "tasks": [subtask] }));
     bench.mark("go-2");
     until("the cost is recorded", || !bench.task(2)["history"][0]["cost"].is_null());
-    bench.server.must("/v1/tasks/1/give-back", &json!({ "agent": "ada", "token": 1, "cost": 99 }));
+    bench
+        .server
+        .must("/v1/tasks/1/give-back", &json!({ "agent": "ada", "token": bench.token(1), "cost": 99 }));
     assert_eq!([1, 2].map(|task| bench.task(task)["history"][0]["cost"].clone()), [10, 20]);
     assert_eq!(bench.server.get("/v1/agents").1["agents"][0]["spent"], 30);
 }

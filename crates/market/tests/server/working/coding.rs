@@ -28,7 +28,7 @@ fn gemini_error(message: &str, code: u16) -> String {
 /// Posts a task with one attempt, and returns it when it has ended. The script runs the first time; later runs succeed.
 fn run(bench: &Bench, client: &str, script: &str) -> Value {
     let posted = bench.server.must("/v1/tasks", &json!({ "title": "a", "attempts": 1 }));
-    bench.drain(&["--client", client], &format!("[ $token = 1 ] || exit 0\n{script}"));
+    bench.drain(&["--client", client], &format!("[ $run = 1 ] || exit 0\n{script}"));
     bench.task(posted["tasks"][0].as_u64().expect("it has a number"))
 }
 
@@ -154,7 +154,7 @@ fn next_explains_the_task_and_a_client_can_split_within_its_worktree() {
     let repository = Repository::start(&[]);
     let bench = &repository.bench;
     bench.post(&json!({ "title": "a", "touches": ["a"] }));
-    let script = r#"[ $task-$token = 1-1 ] || exit 0
+    let script = r#"[ $task-$run = 1-1 ] || exit 0
         file=${work##*to the file ?$PWD/}
         echo '[{"title": "b"}]' >"./${file%%?, and end*}""#;
     repository.drain(&["--client", "claude", "--check", "test -n \"x\""], script);

@@ -12,7 +12,7 @@ use super::repository::Repository;
 use super::{finish, spawn};
 use crate::common::until;
 
-const APPEND: &str = "echo $token >>file-$task";
+const APPEND: &str = "echo $run >>file-$task";
 
 /// A proxy that marks `held` at the first delivery, and holds that back until `release` is marked. It holds later
 /// requests, too, or the worker would repeat its delivery after a timeout and could win the task again.

@@ -84,7 +84,7 @@ fn a_success_is_not_repeated_because_of_its_output() {
 fn a_program_splits_its_task_and_gets_it_back_with_the_results() {
     let bench = Bench::start(&[]);
     bench.post(&json!({ "title": "whole", "attempts": 1 }));
-    let script = r#"if [ $task-$token = 1-1 ]; then
+    let script = r#"if [ $task-$run = 1-1 ]; then
         echo '{"title":"a"} [{"title":"b"}, {"title":"c"}]' >"$ALTHING_SUBTASKS"; echo 'three parts'
     else echo "result $task"; fi"#;
     bench.drain(&[], script);

@@ -75,9 +75,10 @@ fn a_conflict_uses_no_attempt_and_the_next_one_touches_its_files() {
     let work = spawn(&mut repository.command(&["--until-idle", "--capacity", "2"], script));
     bench.wait_for(1, "done");
     // A stranger cannot change what a task touches.
-    bench
-        .server
-        .post("/v1/tasks/2/give-back", &json!({ "agent": "eve", "token": 1, "conflicts": ["other"] }));
+    bench.server.post(
+        "/v1/tasks/2/give-back",
+        &json!({ "agent": "eve", "token": bench.token(1), "conflicts": ["other"] }),
+    );
     bench.mark("merged");
     assert_eq!((finish(work), repository.show("both")), (Some(0), "1\n2".into()));
     assert_eq!(bench.input(2, 2)["touches"], json!(["b", "both"]));

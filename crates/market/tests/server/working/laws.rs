@@ -111,9 +111,9 @@ fn with_a_colleague(change: &str, script: &str) -> (Repository, Value) {
     (repository, attempt)
 }
 
-/// The law: whatever the colleague has changed, and however `HEAD` gets there without the files, the user is told.
+/// The law: whatever the colleague has changed, and however `HEAD` gets there without the files, the attempt fails.
 #[test]
-fn work_that_undoes_a_foreign_commit_by_a_reset_gets_a_note() {
+fn work_that_undoes_a_foreign_commit_by_a_reset_fails() {
     const CHANGES: [&str; 4] =
         ["echo 1 >theirs; echo 2 >too", "rm both", "echo theirs >>both", "chmod +x both"];
     const BEFORE: [&str; 2] = ["git add -A; git commit -m a", "echo mine >>both"];
@@ -124,6 +124,8 @@ fn work_that_undoes_a_foreign_commit_by_a_reset_gets_a_note() {
         "git add -A; git commit -m squash; echo 1 >mine; git commit -am more",
     ];
     let mut cases = vec![("echo theirs >both", format!("echo mine >both; {}; {}", BEFORE[0], RESETS[0]))];
+    cases.push((CHANGES[0], format!("git switch -c own; {}", RESETS[0])));
+    cases.push((CHANGES[0], format!("git config core.hooksPath elsewhere; {}", RESETS[0])));
     for change in CHANGES {
         for (before, reset) in BEFORE.iter().flat_map(|before| RESETS.map(|reset| (before, reset))) {
             cases.extend(AFTER.map(|after| (change, format!("{before}; {reset}; {after}"))));
@@ -131,11 +133,13 @@ fn work_that_undoes_a_foreign_commit_by_a_reset_gets_a_note() {
     }
     for (change, script) in cases.into_iter().step_by(sized(17, 1)) {
         let (repository, attempt) = with_a_colleague(change, &script);
-        assert_eq!(attempt["outcome"], "done", "{change}: {script}: {attempt}");
+        assert_eq!(attempt["outcome"], "failed", "{change}: {script}: {attempt}");
         let files = repository.git(&["diff", "--name-only", "main~", "main"]).replace('\n', ", ");
-        let remark = format!("may have undone their changes to these files: {files}");
-        assert_contains(&attempt["note"], &remark);
-        assert_contains(&json!(repository.git(&["log", "-1", "althing"])), &remark);
+        assert_contains(
+            &attempt["note"],
+            &format!("undo their changes to these files: {files}. Take commits with"),
+        );
+        assert_contains(&attempt["note"], "refs/althing/unmerged/");
     }
 }
 
@@ -161,7 +165,7 @@ fn the_way_an_agent_takes_a_commit_does_not_limit_its_edits() {
 
 #[test]
 fn a_retry_may_reset_to_the_kept_work_and_repair_it() {
-    for (repair, has_note) in [("rm bad", true), ("seq 6 >bad", false)] {
+    for repair in ["rm bad", "seq 6 >bad"] {
         let repository = Repository::start(&[]);
         let check = ["--check", "! grep -s wrong bad"];
         repository.attempt(&check, "echo right >good; seq 5 >bad; echo wrong >>bad");
@@ -169,7 +173,6 @@ fn a_retry_may_reset_to_the_kept_work_and_repair_it() {
         let (attempt, _) = repository.attempt(&check, &format!("git reset --hard {kept}; {repair}"));
         assert_eq!(attempt["outcome"], "done", "{attempt}");
         assert_eq!(repository.show("good"), "right");
-        assert_eq!(attempt["note"].to_string().contains("git reset"), has_note, "{attempt}");
     }
 }
 
@@ -178,6 +181,7 @@ fn an_agent_may_take_a_foreign_commit_and_undo_it_on_purpose() {
     for (script, files) in [
         ("git add -A; git commit -m a; git rebase ahead; git reset --soft ahead", "mine theirs"),
         ("git merge --no-edit ahead; git rm theirs", "mine"),
+        ("git reset; git switch -c own; git reset --hard ahead; git rm theirs; git branch other", "mine"),
         ("git reset --hard ahead; echo 2 >>theirs", "mine theirs"),
         ("git reset --hard ahead; git revert -n HEAD; git commit --no-edit", "mine"),
         ("git reset --hard ahead; git revert --no-edit HEAD", "mine"),
@@ -243,12 +247,13 @@ fn a_program_cannot_deliver_its_own_task() {
     let repository = Repository::start(&[]);
     let bench = &repository.bench;
     bench.post(&json!({ "title": "a" }));
-    let script = format!(r#"{WRITE}; mark written; await refused; ! "$MARKET" merge 1 1 --name ada 2>&1"#);
+    let script =
+        format!(r#"{WRITE}; mark written; await refused; ! "$MARKET" merge 1 $token --name ada 2>&1"#);
     let mut work = repository.command(&["--until-idle", "--name", "ada"], &script);
     let work = spawn(work.env("MARKET", env!("CARGO_BIN_EXE_althing-market")));
     bench.await_mark("written");
     bench.server.restart();
-    let delivery = json!({ "agent": "ada", "token": 1, "result": "early" });
+    let delivery = json!({ "agent": "ada", "token": bench.token(1), "result": "early" });
     assert_refused(bench.server.post("/v1/tasks/1/result", &delivery), 400, "Print your result and exit");
     bench.mark("refused");
     assert_eq!((finish(work), repository.show("file-1")), (Some(0), "1".into()));
@@ -260,15 +265,17 @@ fn a_worktree_survives_a_copy_of_the_repository_and_comes_back_after_a_reboot() 
     let repository = Repository::start(&[]);
     repository.do_one_task();
     repository.bench.post(&json!({ "title": "a" }));
-    repository.bench.server.work("ada");
-    repository.sh(r#"tree=$("$MARKET" worktree 2 1 --name ada)
+    let token = repository.bench.server.work("ada")["token"].take();
+    repository.sh(&format!(
+        r#"tree=$("$MARKET" worktree 2 {token} --name ada)
         cp -R . ../copy
         (cd "$tree"; touch staged; git add staged)
         rm -r "$SHARED"/tmp/*
-        tree=$("$MARKET" worktree 2 1 --name ada)
+        tree=$("$MARKET" worktree 2 {token} --name ada)
         touch "$tree/new"
-        "$MARKET" merge 2 1 --name ada
-        cd ../copy; "$MARKET" work --worktree --until-idle -- true"#);
+        "$MARKET" merge 2 {token} --name ada
+        cd ../copy; "$MARKET" work --worktree --until-idle -- true"#
+    ));
     assert_eq!(repository.files(), ".gitignore file-1 new staged");
     repository.assert_is_tidy();
 }
@@ -320,18 +327,18 @@ fn a_quick_edit_of_a_file_that_git_is_told_to_overlook_is_merged() {
 fn a_worktree_of_release_0_2_0_is_merged() {
     let repository = Repository::start(&[]);
     repository.bench.post(&json!({ "title": "a" }));
-    repository.bench.server.work("ada");
+    let token = repository.bench.server.work("ada")["token"].take();
     repository.sh("git worktree add --detach ../tmp/althing-1-0; mkdir -p .git/althing/worktrees");
     let record = json!({
         "path": repository.bench.path("tmp/althing-1-0"),
         "branch": "althing",
         "prefix": "",
         "start": repository.git(&["rev-parse", "HEAD"]),
-        "holder": { "task": 1, "token": 1, "agent": "ada" },
+        "holder": { "task": 1, "token": token, "agent": "ada" },
     });
     fs::write(repository.path.join(".git/althing/worktrees/althing-1-0"), record.to_string())
         .expect("there is room");
-    repository.sh(r#"cd ../tmp/althing-1-0; touch new; "$MARKET" merge 1 1 --name ada"#);
+    repository.sh(&format!(r#"cd ../tmp/althing-1-0; touch new; "$MARKET" merge 1 {token} --name ada"#));
     assert_eq!(repository.files(), ".gitignore new");
     repository.assert_is_tidy();
 }

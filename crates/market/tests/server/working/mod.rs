@@ -29,12 +29,15 @@ use tempfile::TempDir;
 use crate::beats::Work;
 use crate::common::{Server, spawn_logged, until};
 
-/// What each script begins with. It saves its input in `$SHARED`, where `mark` and `await` also meet.
+/// What each script begins with. It saves its input in `$SHARED`, where `mark` and `await` also meet. `$run` counts the
+/// task's scripts from 1.
 const PRELUDE: &str = r#"
 read -r work
 task=${work#*'"task":'} token=${work#*'"token":'}
 task=${task%%[,\}]*} token=${token%%[,\}]*}
-printf '%s\n' "$work" >"$SHARED/input-$task-$token"
+run=1
+while [ -e "$SHARED/input-$task-$run" ]; do run=$((run + 1)); done
+printf '%s\n' "$work" >"$SHARED/input-$task-$run"
 mark() { touch "$SHARED/$1"; }
 await() { until [ -e "$SHARED/$1" ]; do [ -d "$SHARED" ] || exit 1; sleep 0.05; done; }
 "#;
@@ -105,8 +108,13 @@ impl Bench {
     }
 
     /// What the script got on its standard input.
-    fn input(&self, task: u64, token: u64) -> Value {
-        serde_json::from_str(&self.read(&format!("input-{task}-{token}"))).unwrap_or_default()
+    fn input(&self, task: u64, run: u64) -> Value {
+        serde_json::from_str(&self.read(&format!("input-{task}-{run}"))).unwrap_or_default()
+    }
+
+    /// The token of the task's first script.
+    fn token(&self, task: u64) -> Value {
+        self.input(task, 1)["token"].take()
     }
 }
 

@@ -65,7 +65,10 @@ fn ten_tasks_are_merged_exactly_once_whatever_goes_wrong() {
 
     [2, 3].into_iter().for_each(|task| bench.wait_for(task, "done"));
     bench.set_lease(sized("2s", "8s"));
-    bench.server.must("/v1/tasks/11/result", &json!({ "agent": "gatekeeper", "token": 1, "result": "" }));
+    bench.server.must(
+        "/v1/tasks/11/result",
+        &json!({ "agent": "gatekeeper", "token": bench.server.token(11), "result": "" }),
+    );
     bench.await_mark("hanging");
     ["outage", "killed"].into_iter().for_each(|name| bench.mark(name));
     drop(agents.remove(bench.read("victim").trim().parse().expect("a number")));

@@ -89,7 +89,10 @@ fn an_agent_that_has_lost_its_task_cannot_merge() {
     let repository = start(1);
     let ada = Agent::new(&repository, "ada");
     let late = ada.write("a.txt", "ada");
-    repository.bench.server.must("/v1/tasks/1/give-back", &json!({ "agent": "ada", "token": 1 }));
+    repository
+        .bench
+        .server
+        .must("/v1/tasks/1/give-back", &json!({ "agent": "ada", "token": ada.task["token"] }));
     let bob = Agent::new(&repository, "bob");
     assert_eq!(ada.merge(&late), Some(1));
     assert!(repository.merged().is_empty());
@@ -109,7 +112,7 @@ fn unmerged_work_is_kept_however_the_attempt_ends_and_whoever_tidies_up() {
         let repository = start(1);
         let ada = Agent::new(&repository, "ada");
         ada.write("a.txt", "unmerged");
-        (body["agent"], body["token"]) = (json!("ada"), json!(1));
+        (body["agent"], body["token"]) = (json!("ada"), ada.task["token"].clone());
         repository.bench.server.must(&format!("/v1/tasks/1/{end}"), &body);
         if index > 0 {
             repository.drain(&[], ":");
@@ -128,13 +131,14 @@ fn unmerged_work_is_kept_however_the_attempt_ends_and_whoever_tidies_up() {
 fn next_names_the_recipe_and_merge_takes_a_cost() {
     let repository = start(1);
     let ada = Agent::new(&repository, "ada");
-    assert_contains(&ada.task["next"], "`althing-market worktree 1 1`");
-    assert_contains(&ada.task["next"], "`althing-market merge 1 1`");
+    let token = &ada.task["token"];
+    assert_contains(&ada.task["next"], &format!("`althing-market worktree 1 {token}`"));
+    assert_contains(&ada.task["next"], &format!("`althing-market merge 1 {token}`"));
     assert!(!ada.task["next"].to_string().contains("--"), "Gemini CLI would refuse these flags");
     ada.write("a.txt", "ada");
-    let refusal = repository.sh(r#"! "$MARKET" merge 1 1 --name ada --cost 12.5 2>&1"#);
+    let refusal = repository.sh(&format!(r#"! "$MARKET" merge 1 {token} --name ada --cost 12.5 2>&1"#));
     assert_contains(&refusal.into(), "`12.5` is not a whole number");
-    repository.sh(r#""$MARKET" merge 1 1 --name ada --cost 12.0"#);
+    repository.sh(&format!(r#""$MARKET" merge 1 {token} --name ada --cost 12.0"#));
     assert_eq!(repository.bench.task(1)["history"][0]["cost"], 12);
 }
 
@@ -161,8 +165,10 @@ fn a_reviewer_is_sent_to_a_worktree_and_sees_the_work_since_a_tag() {
 
     let reviewer = Agent::new(&repository, "bob");
     assert_contains(&reviewer.task["next"], "If it reads or changes files");
-    let review = r#"cd "$("$MARKET" worktree 2 1 --name bob)"; git diff --name-only base...HEAD"#;
-    assert_eq!(repository.sh(review), "a.txt");
+    let token = &reviewer.task["token"];
+    let review =
+        format!(r#"cd "$("$MARKET" worktree 2 {token} --name bob)"; git diff --name-only base...HEAD"#);
+    assert_eq!(repository.sh(&review), "a.txt");
     assert_eq!(reviewer.merge(&repository.path), Some(0), "a task without changes is done, too");
 }
 

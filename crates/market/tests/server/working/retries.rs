@@ -14,7 +14,7 @@ use super::{Bench, assert_contains, assert_fails, finish, spawn};
 fn later_uses_no_attempt() {
     let bench = Bench::start(&[]);
     bench.post(&json!({ "title": "a", "attempts": 1 }));
-    bench.drain(&[], "[ $token = 3 ] || { echo 'usage limit'; exit 75; }");
+    bench.drain(&[], "[ $run = 3 ] || { echo 'usage limit'; exit 75; }");
     assert_eq!(bench.task(1)["state"], "done");
     assert_contains(&bench.input(1, 3)["previous"]["note"], "usage limit");
 }
@@ -23,7 +23,7 @@ fn later_uses_no_attempt() {
 fn the_next_attempt_sees_both_streams() {
     let bench = Bench::start(&[]);
     bench.post(&json!({ "title": "a" }));
-    bench.drain(&[], "[ $token = 2 ] || { seq 100000; echo quota; echo oops >&2; exit 1; }");
+    bench.drain(&[], "[ $run = 2 ] || { seq 100000; echo quota; echo oops >&2; exit 1; }");
     let previous = &bench.input(1, 2)["previous"];
     assert_contains(&previous["stdout"], "99999\n100000\nquota");
     assert_eq!((&previous["stderr"], &previous["note"]), (&json!("oops\n"), &json!("exit code 1: oops")));

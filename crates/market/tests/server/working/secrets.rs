@@ -1,5 +1,6 @@
 //! Ignored files of the user and of `--setup` stay off the branch.
 
+use althing_market::tokens::Tokens;
 use althing_test_support::sized;
 use serde_json::json;
 
@@ -53,6 +54,58 @@ fn no_secret_of_the_setup_reaches_the_branch() {
         assert!(repository.files().contains(" new"), "{script}");
         assert!(!repository.git(&["log", "--all", "-m", "--patch"]).contains("swordfish"), "{script}");
         repository.sh("git branch -D althing");
+    }
+}
+
+/// The law: whatever the copy is called, and wherever the agent adds a line, it stays out.
+#[test]
+fn an_extended_copy_of_a_secret_stays_out_and_other_settings_are_merged() {
+    let repository = with_secret();
+    repository.sh("printf '# Settings\\nPORT=8080\\nKEY=swordfish\\n' >.env");
+    let script = "cp .env .env.local; echo DEBUG=1 >>.env.local
+        (echo first; cat .env) >conf/notes.txt
+        sed s/8080/9090/ .env >.env.bak
+        cat .env >>.gitignore
+        sed s/swordfish// .env >.env.example
+        echo MODE=testing >.env.test";
+    for ending in ["", "git add -A; git commit -m all"] {
+        let (attempt, _) = repository.attempt(&SETUP, &format!("{script}\n{ending}"));
+        assert_eq!(repository.files(), ".env.example .env.test .gitignore", "{attempt}");
+        assert_contains(&attempt["note"], "are not merged: .env.bak, .env.local, .gitignore, conf/notes.txt");
+        assert!(!repository.git(&["log", "--all", "-m", "--patch"]).contains("swordfish"), "{ending}");
+        repository.sh("git branch -D althing");
+    }
+}
+
+/// The law: however a program passes on the worker's token, neither the list nor the branch gets it.
+#[test]
+fn the_workers_token_is_stored_nowhere_and_its_program_can_use_it() {
+    let repository = Repository::start(&[]);
+    let server = &repository.bench.server;
+    let file = repository.bench.path("tokens");
+    let token = Tokens::new(file.clone()).add("ada", true).expect("there is room");
+    let secret = token.strip_prefix("althing_").expect("all tokens begin like this");
+    server.must("/v1/tasks", &json!({ "title": "a" }));
+    server.restart_with(&["--retry-delay", "0s", "--tokens", &file.to_string_lossy()]);
+
+    let script = r#"set -e; env; env >&2; "$MARKET" tasks 1
+        case $task-$run in
+            1-1) exit 1 ;;
+            1-2) echo "{\"title\": \"$ALTHING_MARKET_TOKEN\"}" >"$ALTHING_SUBTASKS" ;;
+            1-3) env >environment; touch new; git add new; git commit -m "$ALTHING_MARKET_TOKEN" ;;
+        esac"#;
+    let mut work = repository.command(&["--until-idle", "--check", "env; env >&2"], script);
+    work.env("ALTHING_MARKET_TOKEN", &token).env("MARKET", env!("CARGO_BIN_EXE_althing-market"));
+    let log = work.output().expect("it runs").stderr;
+
+    server.restart_with(&[]);
+    let tasks = [1, 2].map(|task| repository.bench.task(task));
+    assert_eq!(tasks.each_ref().map(|task| &task["state"]), ["done"; 2], "{tasks:?}");
+    assert_eq!(tasks[1]["title"], format!("althing_{}", "*".repeat(secret.len())));
+    assert_eq!(repository.files(), ".gitignore new");
+    let history = repository.git(&["log", "-m", "--patch", "althing"]);
+    for stored in [json!(tasks).to_string(), history, String::from_utf8_lossy(&log).into()] {
+        assert!(!stored.contains(secret), "{stored}");
     }
 }
 

@@ -16,7 +16,7 @@ use crate::common::until;
 const GROUPS_ONLY: &str = "ALTHING_TEST_PROCESS_GROUPS";
 
 /// A child of the program cleans up on SIGTERM, as git does. The program itself then ends as if it had succeeded.
-const POLITE: &str = r#"[ $token = 1 ] || exit 75
+const POLITE: &str = r#"[ $run = 1 ] || exit 75
     [ -z "$ALTHING_TEST_PROCESS_GROUPS" ] || exec 2>/dev/null
     (trap 'echo cleaning >&2; : >"$SHARED/cleaned"; exit' TERM; mark begun; await never) &
     trap 'wait; exit 0' TERM; mark trapped; await never"#;

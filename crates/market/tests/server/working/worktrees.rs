@@ -59,7 +59,7 @@ fn all_changes_are_merged_and_the_checkout_is_untouched() {
 fn a_failed_check_merges_nothing_and_the_next_attempt_sees_why() {
     let repository = Repository::start(&[]);
     repository.bench.post(&json!({ "title": "a" }));
-    repository.drain(&["--check", r#"echo "found $(cat file)"; grep -q 2 file"#], "echo $token >>file");
+    repository.drain(&["--check", r#"echo "found $(cat file)"; grep -q 2 file"#], "echo $run >>file");
     let previous = &repository.bench.input(1, 2)["previous"];
     assert_contains(&previous["note"], "the check failed");
     assert_eq!(previous["stdout"], "found 1\n");
@@ -157,7 +157,7 @@ fn a_server_with_older_data_loses_no_commit() {
 fn the_changes_of_a_splitting_attempt_are_kept_and_named() {
     let repository = Repository::start(&[]);
     repository.bench.post(&json!({ "title": "whole" }));
-    let script = r#"case $task-$token in
+    let script = r#"case $task-$run in
         1-1) echo draft >draft; echo '{"title":"part"}' >"$ALTHING_SUBTASKS";;
         1-2) name=${work#*git merge }; git merge -q --no-edit "${name%%\`*}";;
         *) echo part >part;;
@@ -202,9 +202,9 @@ fn a_misspelt_check_script_uses_no_attempt_but_removing_the_script_does() {
 fn the_next_attempt_can_use_the_changes_of_one_that_failed_or_said_later() {
     let repository = Repository::start(&[]);
     repository.bench.post(&json!({ "title": "a" }));
-    let script = r#"name=${work#*work is commit }; [ $token = 1 ] || git merge -q "${name%%)*}"
-        echo $token >>file
-        case $token in 1) exit 75;; 2) exit 1;; esac"#;
+    let script = r#"name=${work#*work is commit }; [ $run = 1 ] || git merge -q "${name%%)*}"
+        echo $run >>file
+        case $run in 1) exit 75;; 2) exit 1;; esac"#;
     repository.drain(&[], script);
     assert_eq!(repository.show("file"), "1\n2\n3");
 }

@@ -13,7 +13,7 @@ use std::{env, fs, thread};
 
 use althing_test_support::sized;
 use fastrand::Rng;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{Bench, QUICK_RETRIES, finish, spawn};
 use crate::common::{Server, until};
@@ -212,14 +212,18 @@ impl World {
         let setup = if self.has_setup { SETUP } else { "" };
         fs::write(self.path("round/agent"), script(agent, task)).expect("there is room");
         let command = if agent.is_remote {
-            self.bench.server.work("ada");
+            let work = self.bench.server.work("ada");
+            fs::write(self.path("round/awards"), work.to_string()).expect("there is room");
+            let token = &work["token"];
             format!(
-                r#"tree=$("$MARKET" worktree {task} 1 --name ada {setup}) && (cd "$tree" && sh "$SHARED/round/agent")
-                "$MARKET" merge {task} 1 --name ada {setup} --check '{CHECK}'"#
+                r#"export TOKEN={token}
+                tree=$("$MARKET" worktree {task} {token} --name ada {setup}) && (cd "$tree" && sh "$SHARED/round/agent")
+                "$MARKET" merge {task} {token} --name ada {setup} --check '{CHECK}'"#
             )
         } else {
+            let program = r#"sh -c 'head -n 1 >>"$SHARED/round/awards"; . "$SHARED/round/agent"'"#;
             format!(
-                r#"exec "$MARKET" work --worktree --until-idle --name ada {setup} --check '{CHECK}' -- sh "$SHARED/round/agent""#
+                r#"exec "$MARKET" work --worktree --until-idle --name ada {setup} --check '{CHECK}' -- {program}"#
             )
         };
         let mut worker = spawn(&mut self.shell(&format!("exec >>../round/log 2>&1\n{command}")));
@@ -239,16 +243,20 @@ impl World {
             belongings = self.belongings();
             self.bench.mark("round/resume");
         }
+        let awards = self.read("round/awards");
+        let award: Value =
+            serde_json::from_str(awards.lines().next().unwrap_or_default()).expect("it is JSON");
+        let token = award["token"].as_u64().expect("each award has one");
         let tell = |what, body| self.bench.server.post(&format!("/v1/tasks/{task}/{what}"), &body);
         if agent.mishap == Mishap::Delivery {
-            tell("result", json!({ "agent": "ada", "token": 1, "result": "" }));
+            tell("result", json!({ "agent": "ada", "token": token, "result": "" }));
             self.bench.mark("round/resume");
         }
         if let Mishap::Kill(millis) = agent.mishap {
             thread::sleep(Duration::from_millis(millis));
             drop(worker);
             // This stands for the end of the lease. After a conflict, the second attempt may have begun.
-            (1..=2).for_each(|token| {
+            (token..=token + 1).for_each(|token| {
                 drop(tell("give-back", json!({ "agent": "ada", "token": token, "failed": true })))
             });
         } else {
@@ -296,7 +304,7 @@ fn script(agent: &Agent, task: u64) -> String {
     const WORK: &str = r#""$MARKET" work --worktree --until-idle"#;
     let first = match agent.mishap {
         Mishap::Reboot => format!(
-            r#"rm -rf "$SHARED"/tmp/althing-{task}-*; {} && (cd "$SHARED/repository" && "$MARKET" worktree {task} 1 --name ada)"#,
+            r#"rm -rf "$SHARED"/tmp/althing-{task}-*; {} && (cd "$SHARED/repository" && "$MARKET" worktree {task} "$TOKEN" --name ada)"#,
             agent.is_remote
         ),
         Mishap::Copy => format!(

@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use clap::Parser;
+use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::prelude::*;
 
 /// One of several agents that elect an orchestrator. Start each in a terminal of its own, and then kill or pause the leader.
 #[derive(Parser)]
@@ -29,8 +31,12 @@ pub struct Agent {
 
 impl Agent {
     pub fn from_arguments() -> Self {
-        // By default, the logger panics if standard error is closed or its disk is full.
-        tracing_subscriber::fmt().with_writer(io::stderr).log_internal_errors(false).init();
+        let levels = std::env::var("RUST_LOG").ok().and_then(|levels| levels.parse::<Targets>().ok());
+        let levels = levels.unwrap_or_else(|| Targets::new().with_default(LevelFilter::INFO));
+        tracing_subscriber::registry()
+            .with(levels)
+            .with(tracing_subscriber::fmt::layer().with_writer(io::stderr))
+            .init();
         Self::parse()
     }
 

@@ -7,6 +7,8 @@ use std::{fmt, io};
 
 use clap::Parser;
 use serde::{Deserialize, Serialize};
+use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::prelude::*;
 
 /// The manager or a contractor of a contract net that counts words. Start each in a terminal of its own, and then kill or
 /// pause any of them.
@@ -42,8 +44,12 @@ pub struct Count {
 
 impl Arguments {
     pub fn read() -> Self {
-        // By default, the logger panics if standard error is closed or its disk is full.
-        tracing_subscriber::fmt().with_writer(io::stderr).log_internal_errors(false).init();
+        let levels = std::env::var("RUST_LOG").ok().and_then(|levels| levels.parse::<Targets>().ok());
+        let levels = levels.unwrap_or_else(|| Targets::new().with_default(LevelFilter::INFO));
+        tracing_subscriber::registry()
+            .with(levels)
+            .with(tracing_subscriber::fmt::layer().with_writer(io::stderr))
+            .init();
         Self::parse()
     }
 

@@ -80,6 +80,9 @@ struct Member {
     name: Cow<'static, str>,
     /// The types that have occurred here. Only a handwritten `Deserialize` can have more than one.
     types: Vec<TypeIndex>,
+    /// The latest of them, with the address of its name.
+    #[serde(skip)]
+    latest: Option<(&'static str, TypeIndex)>,
 }
 
 /// A member of a type.
@@ -131,7 +134,7 @@ impl Schema {
         let indices: Vec<_> = other.types.iter().map(|theirs| self.index_of(&theirs.key, &[])).collect();
 
         for (theirs, &owner) in other.types.iter().zip(&indices) {
-            for (member, Member { name, types }) in theirs.members.iter().enumerate() {
+            for (member, Member { name, types, .. }) in theirs.members.iter().enumerate() {
                 let place = Place { owner, member };
                 self.name(place, name.clone());
                 for inner in types {
@@ -141,18 +144,31 @@ impl Schema {
         }
     }
 
-    /// Notes that a type has occurred in this place. `names` are those of its fields or variants.
+    /// The type that was last noted in this place, if it has this name. This runs for each value of each write.
     #[inline]
-    fn note(&mut self, place: Place, key: &Key, names: &[&'static str]) -> TypeIndex {
-        // This runs for each value of each write, and nearly always finds its type at once.
-        let member = self.types[place.owner.0].members.get(place.member);
-        let seen = member.map_or(&[][..], |member| &member.types);
-        if let Some(index) = seen.iter().find(|index| self.types[index.0].key.is(key)) {
-            return *index;
-        }
+    fn noted(&self, place: Place, name: &'static str) -> Option<TypeIndex> {
+        let (latest, index) = self.types[place.owner.0].members.get(place.member)?.latest?;
+        std::ptr::eq(latest, name).then_some(index)
+    }
 
-        let index = self.index_of(key, names);
+    #[inline]
+    fn is_unused(&self, place: Place) -> bool {
+        self.types[place.owner.0].members.get(place.member).is_none_or(|member| member.latest.is_none())
+    }
+
+    /// Notes that a type has occurred in this place. `members` are the names of its fields or variants.
+    #[cold]
+    fn note(
+        &mut self,
+        place: Place,
+        shape: Shape,
+        variant: Option<usize>,
+        name: &'static str,
+        members: &[&'static str],
+    ) -> TypeIndex {
+        let index = self.index_of(&Key { shape, variant, name: name.into() }, members);
         self.link(place, index);
+        self.member(place).latest = Some((name, index));
         index
     }
 
@@ -162,7 +178,7 @@ impl Schema {
             return TypeIndex(index);
         }
 
-        let members = names.iter().map(|name| Member { name: (*name).into(), types: Vec::new() }).collect();
+        let members = names.iter().map(|name| Member { name: (*name).into(), ..Member::default() }).collect();
         self.types.push(Type { key: key.clone(), members });
         TypeIndex(self.types.len() - 1)
     }
@@ -176,7 +192,6 @@ impl Schema {
     }
 
     /// Names a member, unless it has a name.
-    #[inline]
     fn name(&mut self, place: Place, name: Cow<'static, str>) {
         let member = self.member(place);
         if member.name.is_empty() {
@@ -184,22 +199,12 @@ impl Schema {
         }
     }
 
-    #[inline]
     fn member(&mut self, place: Place) -> &mut Member {
         let members = &mut self.types[place.owner.0].members;
         if members.len() <= place.member {
             members.resize_with(place.member + 1, Member::default);
         }
         &mut members[place.member]
-    }
-}
-
-impl Key {
-    /// Like `==`, but quick if both have the same static name.
-    #[inline]
-    fn is(&self, other: &Self) -> bool {
-        let is_same_name = std::ptr::eq(&*self.name, &*other.name) || self.name == other.name;
-        is_same_name && self.shape == other.shape && self.variant == other.variant
     }
 }
 

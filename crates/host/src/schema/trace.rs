@@ -9,7 +9,7 @@ use serde::de::{
     SeqAccess, VariantAccess, Visitor,
 };
 
-use super::{Key, Place, Root, Schema, Shape};
+use super::{Place, Root, Schema, Shape, TypeIndex};
 
 /// Decodes the first value, and returns the bytes after it too.
 pub(super) fn decode<'a, T: DeserializeOwned>(
@@ -19,8 +19,8 @@ pub(super) fn decode<'a, T: DeserializeOwned>(
 ) -> postcard::Result<(T, &'a [u8])> {
     let place = Place { owner: Schema::ROOTS, member: root as usize };
     let mut decoder = postcard::Deserializer::from_bytes(bytes);
-    let value =
-        Traced { inner: PhantomData::<T>, schema, place, has_fields: true }.deserialize(&mut decoder)?;
+    let seed = Traced { inner: PhantomData::<T>, schema, place, values: Values::TupleFields };
+    let value = seed.deserialize(&mut decoder)?;
     Ok((value, decoder.finalize()?))
 }
 
@@ -30,50 +30,82 @@ struct Traced<'a, T> {
     schema: &'a mut Schema,
     /// Where the next value belongs.
     place: Place,
-    /// Whether each value has its own member, as in a struct. The elements of a collection share one.
-    has_fields: bool,
+    values: Values,
+}
+
+/// How the values in a type map to its members.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Values {
+    /// They share one member.
+    Elements,
+    /// They share one member, which is known to be `u8`. Tracing each would take longer than decoding it.
+    Bytes,
+    /// Each has its own member.
+    StructFields,
+    /// Each has its own member, which is named after its type.
+    TupleFields,
 }
 
 impl<'a, T> Traced<'a, T> {
     /// Wraps another object for the same place, and returns the one that was wrapped so far.
+    #[inline]
     fn replace<U>(self, inner: U) -> (T, Traced<'a, U>) {
-        (self.inner, Traced { inner, schema: self.schema, place: self.place, has_fields: self.has_fields })
+        (self.inner, Traced { inner, schema: self.schema, place: self.place, values: self.values })
     }
 
+    #[inline]
+    fn note(
+        &mut self,
+        shape: Shape,
+        variant: Option<usize>,
+        name: &'static str,
+        members: &[&'static str],
+    ) -> TypeIndex {
+        match self.schema.noted(self.place, name) {
+            Some(index) => index,
+            None => self.schema.note(self.place, shape, variant, name, members),
+        }
+    }
+
+    #[inline]
     fn note_leaf(&mut self, shape: Shape, name: &'static str) {
-        self.schema.note(self.place, &Key { shape, variant: None, name: name.into() }, &[]);
+        self.note(shape, None, name, &[]);
     }
 
     /// Notes the type that a visitor builds, and wraps that visitor so that it fills the type's members.
+    #[inline]
     fn enter<'de, V: Visitor<'de>>(
         mut self,
         shape: Shape,
         variant: Option<usize>,
-        names: &[&'static str],
+        members: &[&'static str],
         visitor: V,
     ) -> (T, Traced<'a, V>) {
         // A type with a single field is encoded like that field, so it stays in the place.
         if matches!(shape, Shape::Tuple(1) | Shape::Struct(1)) {
-            self.has_fields = false;
+            self.values = Values::Elements;
             return self.replace(visitor);
         }
 
-        let key = Key { shape, variant, name: type_name::<V::Value>().into() };
-        self.place = Place { owner: self.schema.note(self.place, &key, names), member: 0 };
-        self.has_fields = matches!(shape, Shape::Tuple(_) | Shape::Struct(_));
+        self.place = Place { owner: self.note(shape, variant, type_name::<V::Value>(), members), member: 0 };
+        self.values = match shape {
+            Shape::Struct(_) => Values::StructFields,
+            Shape::Tuple(_) => Values::TupleFields,
+            _ => Values::Elements,
+        };
         self.replace(visitor)
     }
 
     /// Bytes are encoded like a sequence of `u8`.
     fn note_bytes(&mut self) {
-        let key = Key { shape: Shape::Sequence, variant: None, name: "bytes".into() };
-        self.place = Place { owner: self.schema.note(self.place, &key, &[]), member: 0 };
+        self.place = Place { owner: self.note(Shape::Sequence, None, "bytes", &[]), member: 0 };
         self.note_leaf(Shape::U8, "u8");
     }
 }
 
 macro_rules! leaves {
     ($($method:ident: $shape:ident $name:literal),* $(,)?) => {$(
+        #[inline]
         fn $method<V: Visitor<'de>>(mut self, visitor: V) -> Result<V::Value, D::Error> {
             self.note_leaf(Shape::$shape, $name);
             self.inner.$method(visitor)
@@ -107,20 +139,24 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Traced<'_, D> {
     // `postcard` supports none of these.
     serde::forward_to_deserialize_any! { identifier ignored_any }
 
+    #[inline]
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
         self.inner.deserialize_any(visitor)
     }
 
+    #[inline]
     fn deserialize_bytes<V: Visitor<'de>>(mut self, visitor: V) -> Result<V::Value, D::Error> {
         self.note_bytes();
         self.inner.deserialize_bytes(visitor)
     }
 
+    #[inline]
     fn deserialize_byte_buf<V: Visitor<'de>>(mut self, visitor: V) -> Result<V::Value, D::Error> {
         self.note_bytes();
         self.inner.deserialize_byte_buf(visitor)
     }
 
+    #[inline]
     fn deserialize_unit_struct<V: Visitor<'de>>(
         self,
         _: &'static str,
@@ -129,6 +165,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Traced<'_, D> {
         self.deserialize_unit(visitor)
     }
 
+    #[inline]
     fn deserialize_newtype_struct<V: Visitor<'de>>(
         self,
         _: &'static str,
@@ -137,26 +174,31 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Traced<'_, D> {
         visitor.visit_newtype_struct(self)
     }
 
+    #[inline]
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
         let (decoder, visitor) = self.enter(Shape::Option, None, &[], visitor);
         decoder.deserialize_option(visitor)
     }
 
+    #[inline]
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
         let (decoder, visitor) = self.enter(Shape::Sequence, None, &[], visitor);
         decoder.deserialize_seq(visitor)
     }
 
+    #[inline]
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
         let (decoder, visitor) = self.enter(Shape::Map, None, &[], visitor);
         decoder.deserialize_map(visitor)
     }
 
+    #[inline]
     fn deserialize_tuple<V: Visitor<'de>>(self, fields: usize, visitor: V) -> Result<V::Value, D::Error> {
         let (decoder, visitor) = self.enter(Shape::Tuple(fields), None, &[], visitor);
         decoder.deserialize_tuple(fields, visitor)
     }
 
+    #[inline]
     fn deserialize_tuple_struct<V: Visitor<'de>>(
         self,
         _: &'static str,
@@ -166,6 +208,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Traced<'_, D> {
         self.deserialize_tuple(fields, visitor)
     }
 
+    #[inline]
     fn deserialize_struct<V: Visitor<'de>>(
         self,
         name: &'static str,
@@ -176,6 +219,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Traced<'_, D> {
         decoder.deserialize_struct(name, fields, visitor)
     }
 
+    #[inline]
     fn deserialize_enum<V: Visitor<'de>>(
         self,
         name: &'static str,
@@ -199,25 +243,30 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Traced<'_, V> {
         self.inner.expecting(f)
     }
 
+    #[inline]
     fn visit_none<E: Error>(self) -> Result<V::Value, E> {
         self.inner.visit_none()
     }
 
+    #[inline]
     fn visit_some<D: Deserializer<'de>>(self, decoder: D) -> Result<V::Value, D::Error> {
         let (visitor, decoder) = self.replace(decoder);
         visitor.visit_some(decoder)
     }
 
+    #[inline]
     fn visit_seq<A: SeqAccess<'de>>(self, elements: A) -> Result<V::Value, A::Error> {
         let (visitor, elements) = self.replace(elements);
         visitor.visit_seq(elements)
     }
 
+    #[inline]
     fn visit_map<A: MapAccess<'de>>(self, entries: A) -> Result<V::Value, A::Error> {
         let (visitor, entries) = self.replace(entries);
         visitor.visit_map(entries)
     }
 
+    #[inline]
     fn visit_enum<A: EnumAccess<'de>>(self, variant: A) -> Result<V::Value, A::Error> {
         let (visitor, variant) = self.replace(variant);
         visitor.visit_enum(variant)
@@ -227,8 +276,9 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Traced<'_, V> {
 impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Traced<'_, S> {
     type Value = S::Value;
 
+    #[inline]
     fn deserialize<D: Deserializer<'de>>(self, decoder: D) -> Result<S::Value, D::Error> {
-        if self.has_fields {
+        if self.values == Values::TupleFields && self.schema.is_unused(self.place) {
             self.schema.name(self.place, type_name::<S::Value>().into());
         }
         let (seed, decoder) = self.replace(decoder);
@@ -239,11 +289,20 @@ impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Traced<'_, S> {
 impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Traced<'_, A> {
     type Error = A::Error;
 
+    #[inline]
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, A::Error> {
-        let Self { inner, schema, place, has_fields } = self;
-        let element =
-            inner.next_element_seed(Traced { inner: seed, schema, place: *place, has_fields: *has_fields });
-        place.member += usize::from(*has_fields);
+        let has_fields = matches!(self.values, Values::StructFields | Values::TupleFields);
+        if type_name::<S>() == type_name::<PhantomData<u8>>() && !has_fields {
+            if self.values == Values::Elements {
+                self.note_leaf(Shape::U8, "u8");
+                self.values = Values::Bytes;
+            }
+            return self.inner.next_element_seed(seed);
+        }
+
+        let traced = Traced { inner: seed, schema: self.schema, place: self.place, values: self.values };
+        let element = self.inner.next_element_seed(traced);
+        self.place.member += usize::from(has_fields);
         element
     }
 
@@ -256,14 +315,21 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Traced<'_, A> {
 impl<'de, A: MapAccess<'de>> MapAccess<'de> for Traced<'_, A> {
     type Error = A::Error;
 
+    #[inline]
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, A::Error> {
         let place = Place { member: 0, ..self.place };
-        self.inner.next_key_seed(Traced { inner: seed, schema: self.schema, place, has_fields: false })
+        self.inner.next_key_seed(Traced { inner: seed, schema: self.schema, place, values: Values::Elements })
     }
 
+    #[inline]
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, A::Error> {
         let place = Place { member: 1, ..self.place };
-        self.inner.next_value_seed(Traced { inner: seed, schema: self.schema, place, has_fields: false })
+        self.inner.next_value_seed(Traced {
+            inner: seed,
+            schema: self.schema,
+            place,
+            values: Values::Elements,
+        })
     }
 
     fn size_hint(&self) -> Option<usize> {
@@ -275,15 +341,16 @@ impl<'a, 'de, A: EnumAccess<'de>> EnumAccess<'de> for Traced<'a, A> {
     type Error = A::Error;
     type Variant = Traced<'a, A::Variant>;
 
+    #[inline]
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), A::Error> {
-        let Self { inner, schema, place, has_fields } = self;
+        let Self { inner, schema, place, values } = self;
         let (index, content) = inner.variant::<u32>()?;
         let variant = seed.deserialize(IntoDeserializer::<A::Error>::into_deserializer(index))?;
 
         // With `serde(other)`, any index is valid, and stands for the last variant.
         let last = schema.types[place.owner.0].members.len().saturating_sub(1);
         let place = Place { member: last.min(index as usize), ..place };
-        Ok((variant, Traced { inner: content, schema, place, has_fields }))
+        Ok((variant, Traced { inner: content, schema, place, values }))
     }
 }
 
@@ -295,17 +362,20 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Traced<'_, A> {
         self.inner.unit_variant()
     }
 
+    #[inline]
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, A::Error> {
         let (content, seed) = self.replace(seed);
         content.newtype_variant_seed(seed)
     }
 
+    #[inline]
     fn tuple_variant<V: Visitor<'de>>(self, fields: usize, visitor: V) -> Result<V::Value, A::Error> {
         let variant = Some(self.place.member);
         let (content, visitor) = self.enter(Shape::Tuple(fields), variant, &[], visitor);
         content.tuple_variant(fields, visitor)
     }
 
+    #[inline]
     fn struct_variant<V: Visitor<'de>>(
         self,
         fields: &'static [&'static str],

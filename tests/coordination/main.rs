@@ -18,3 +18,4 @@ mod support;
 mod sync_cost;
 mod use_when;
 mod usl;
+mod window;

@@ -3,7 +3,8 @@
 use std::num::NonZeroU64;
 
 use althing::Capabilities;
-use althing::coordination::advisor::{Context, Decision, Private, WorkAs};
+use althing::coordination::Count;
+use althing::coordination::advisor::{Context, Decision, Private, WorkAs, Workload};
 use althing::coordination::dag::planted::{self, planted};
 use althing::coordination::dag::{Task, TaskGraph};
 use althing::coordination::planner::{
@@ -35,6 +36,16 @@ fn fork_join(parts: usize) -> TaskGraph {
     graph(&vec![10; parts + 2], &edges)
 }
 
+/// Goes through the tasks, and pays for each one's rework, and for a sync at the start of each batch.
+fn overhead_of_run(workload: &Workload, agents: Count, batch: u32) -> f64 {
+    let surface = workload.surface();
+    let cost = |task: u32| match task % batch {
+        0 => surface.sync.at(agents),
+        earlier => f64::from(earlier) * surface.staleness.at(agents),
+    };
+    (0..workload.job.tasks().get()).map(cost).sum()
+}
+
 fn prices() -> impl Strategy<Value = (f64, f64, Shape)> {
     let price = || prop_oneof![Just(0.0), 1e-3..0.5];
     (price(), price(), prop::sample::select(shapes()))
@@ -63,8 +74,11 @@ proptest! {
         let it = plan.recommendation.expect("a team can do the work");
         let (point, predicted) = (it.advice.point, it.advice.predicted);
         prop_assert_eq!(verify(&it.schedule, &graph, &agents[..point.agents.get() as usize]), Ok(()));
-        let overhead = planner.workload().surface().at(point.agents, point.batch).overhead;
-        prop_assert_eq!(predicted, it.schedule.makespan as f64 + overhead);
+        prop_assert_eq!(predicted, it.schedule.makespan as f64 + point.overhead);
+        let overhead = |batch| overhead_of_run(planner.workload(), point.agents, batch);
+        prop_assert!((point.overhead - overhead(point.batch.get())).abs() <= 1e-12 * point.overhead);
+        let mut batches = 1..=planner.workload().surface().batch_limit.get();
+        prop_assert!(batches.all(|batch| overhead(batch) >= point.overhead * (1.0 - 1e-12)));
         prop_assert!(it.lower_bound <= predicted);
         let times = || plan.rows.iter().filter_map(|row| Some((row.point.agents, row.times.ok()?.scheduled)));
         prop_assert!(times().any(|row| row == (point.agents, predicted)));

@@ -28,10 +28,9 @@
 //! the cost model in [`regimes`](super::regimes). The schedule is a list schedule, or a HEFT schedule if
 //! results take time to travel. For up to twelve tasks, an exact search tries to improve on it.
 //!
-//! **Not promised.** The overhead counts `n/b` syncs, so a run whose last batch is not full takes up to one
-//! sync longer. A context window limits the batch and sets the smallest team, but the schedule may give one
-//! agent more tasks than its window holds.
+//! A last batch that is not full counts as a whole sync. No agent gets more tasks than its context window holds.
 
+mod overhead;
 mod rows;
 mod search;
 
@@ -47,6 +46,7 @@ use crate::coordination::numbers::{Count, NonNegative, OutOfDomain, Positive};
 use crate::coordination::regimes::{Job, Point, Regime};
 use crate::coordination::schedule::{Agent, Priority, Schedule, ScheduleError, list};
 use crate::coordination::sync_cost::{Shape, SyncCost};
+use overhead::Overhead;
 use rows::Scheduled;
 use search::Search;
 
@@ -213,7 +213,7 @@ impl Planner {
         let feasible = workload.check(busy);
         let fewest = if feasible.is_ok() { workload.fewest() } else { Count::ONE };
         let regimes = workload.surface().regimes(most);
-        let mut search = Search::new(self, workload.surface(), fewest, most);
+        let mut search = Search::new(self, Overhead::new(&workload), fewest, most);
         for point in [regimes.parallel, regimes.hybrid].into_iter().flatten() {
             search.tabulate(point.agents);
         }
@@ -229,8 +229,10 @@ impl Planner {
         workload.job = alone.and_then(|it| with_work(&workload.job, it.time)).unwrap_or(workload.job);
         let mut advice = choose(&workload, team, true);
         let agents = advice.point.agents;
-        // Only an invalid schedule, which is a bug, leaves the advised team without one.
-        let too_few = Infeasible::Agents { needed: workload.fewest(), at_most: workload.k_max };
+        // Even the largest team has no schedule if too few of its agents can do some tasks to hold them all.
+        let available = workload.k_max.min(workload.sync.known());
+        let needed = Count::nearest(available.get().saturating_add(1));
+        let too_few = Infeasible::Agents { needed, at_most: available };
         let (schedule, lower) = search.tabulate_anew(agents).verified().ok_or(too_few)?;
         advice.point = search.point(agents).ok_or(too_few)?;
         advice.predicted = advice.point.time + advice.replicas.map_or(0.0, |it| workload.sync.at(it));
@@ -238,7 +240,6 @@ impl Planner {
         for point in [Some(smallest_near), team].into_iter().flatten() {
             search.tabulate(point.agents);
         }
-        let available = workload.k_max.min(workload.sync.known());
         let bottleneck = if team.is_some_and(|team| team.time < advice.point.time * (1.0 - rows::ROUNDING)) {
             Bottleneck::Margin
         } else if schedule.makespan <= search.span() {
@@ -267,16 +268,22 @@ impl Planner {
         advised: Point,
         schedule: &Schedule,
     ) -> Option<Bottleneck> {
-        let size =
-            if self.graph.delays() > 0 { self.large_team(available) } else { enough_agents(&self.graph) };
+        let size = if self.graph.delays() > 0 {
+            self.large_team(available)
+        } else if self.window().is_some() {
+            self.graph.tasks().len()
+        } else {
+            enough_agents(&self.graph)
+        };
         let most = Count::nearest(size as u32).min(self.workload.sync.known());
-        let surface = self.workload.surface();
-        if most <= available || !self.are_alike() || surface.best_batch(most).overhead == 0.0 {
+        let overhead = Overhead::new(&self.workload);
+        if most <= available || !self.are_alike() || overhead.best_batch(most).overhead == 0.0 {
             return None;
         }
 
         let makespan = |size: Count| {
-            Scheduled::new(&self.graph, &alloc::vec![self.agents[0]; size.get() as usize]).makespan()
+            Scheduled::new(&self.graph, &alloc::vec![self.agents[0]; size.get() as usize], self.window())
+                .makespan()
         };
         let time_to_beat = advised.time * (1.0 - rows::ROUNDING);
         let is_faster = |team: &Point| {
@@ -285,7 +292,7 @@ impl Planner {
 
         // The formula's time is a lower bound, so it rules out most teams before they are scheduled.
         let teams =
-            (available.get()..=most.get()).skip(1).map(|size| surface.best_batch(Count::nearest(size)));
+            (available.get()..=most.get()).skip(1).map(|size| overhead.best_batch(Count::nearest(size)));
         let open: Vec<_> = teams.filter(|team| team.time < time_to_beat).collect();
         let mut sample = open.iter().step_by(open.len() / MAX_LARGER_TEAMS + 1).chain(open.last());
         if sample.any(is_faster) {
@@ -305,7 +312,9 @@ impl Planner {
         let size = self.large_team(available);
         let team: Vec<_> = self.agents.iter().copied().cycle().take(size).collect();
         size > available.get() as usize
-            && Scheduled::new(&self.graph, &team).makespan().is_some_and(|larger| larger < makespan)
+            && Scheduled::new(&self.graph, &team, self.window())
+                .makespan()
+                .is_some_and(|larger| larger < makespan)
     }
 
     fn team(&self, size: Count) -> &[Agent] {
@@ -317,7 +326,14 @@ impl Planner {
     }
 
     fn schedule(&self, size: Count) -> Scheduled {
-        Scheduled::new(&self.graph, self.team(size))
+        Scheduled::new(&self.graph, self.team(size), self.window())
+    }
+
+    /// How many tasks fit in an agent's context window. `None` if all of them do.
+    fn window(&self) -> Option<usize> {
+        let context = self.workload.context?;
+        let limit = context.window.get() / context.each.get();
+        (limit < self.workload.job.tasks().get()).then_some(limit as usize)
     }
 }
 

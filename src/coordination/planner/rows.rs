@@ -6,9 +6,12 @@ use alloc::vec;
 use alloc::vec::Vec;
 
 use super::Planner;
+use super::overhead::Overhead;
 use crate::coordination::dag::TaskGraph;
 use crate::coordination::numbers::Count;
-use crate::coordination::regimes::{Point, Regime, Surface};
+use crate::coordination::regimes::{Point, Regime};
+use crate::coordination::schedule::verify::highest_load;
+use crate::coordination::schedule::window::rearrange;
 use crate::coordination::schedule::{Agent, Priority, Schedule, ScheduleError, exact, heft, list, verify};
 
 /// The search for the best schedule gives up after this many partial schedules.
@@ -22,7 +25,7 @@ pub(super) const ROUNDING: f64 = 1e-9;
 pub struct Row {
     /// How the team works.
     pub regime: Regime,
-    /// The agents, the batch and the overhead. Its time is that of the formula.
+    /// The agents, the batch and the overhead. Its time is `max(L, W/k)` plus the overhead.
     pub point: Point,
     /// How long the team takes, or why it has no schedule.
     pub times: Result<Times, NoSchedule>,
@@ -62,6 +65,9 @@ pub enum NoSchedule {
         /// The size of the smallest team that can do the work.
         needed: Count,
     },
+    /// The tasks do not fit in the context windows of the agents that can do them.
+    #[error("the tasks do not fit in the context windows")]
+    NoRoom,
 }
 
 /// The schedules of a team, without the cost of syncs.
@@ -73,25 +79,28 @@ pub(super) struct Scheduled {
 }
 
 impl Scheduled {
-    pub(super) fn new(graph: &TaskGraph, agents: &[Agent]) -> Self {
-        let heuristic = match graph.delays() {
-            0 => list(graph, agents, Priority::BottomLevel),
-            _ => heft(graph, agents),
-        };
+    /// `window` is the most tasks that one agent may get.
+    pub(super) fn new(graph: &TaskGraph, agents: &[Agent], window: Option<usize>) -> Self {
+        let heuristic = heuristic(graph, agents, window);
+
         let is_small = graph.tasks().len().max(agents.len()) <= exact::MOST_TASKS;
-        let may_improve = is_small && heuristic.as_ref().is_ok_and(|it| it.makespan > it.bounds.lower);
-        let exact = may_improve.then(|| exact(graph, agents, MAX_NODES).ok()).flatten();
-        Self { heuristic: heuristic.map_err(NoSchedule::from), exact, violation: None }
+        let improvable = heuristic.as_ref().ok().filter(|it| is_small && it.makespan > it.bounds.lower);
+        let exact = improvable.and_then(|schedule| match window {
+            Some(limit) => exact::improve(graph, agents, schedule.clone(), limit, MAX_NODES).ok(),
+            None => exact(graph, agents, MAX_NODES).ok(),
+        });
+
+        Self { heuristic, exact, violation: None }
     }
 
-    pub(super) fn verify(&mut self, graph: &TaskGraph, agents: &[Agent]) {
+    pub(super) fn verify(&mut self, graph: &TaskGraph, agents: &[Agent], window: Option<usize>) {
         let schedule = self.heuristic.as_ref().ok();
-        self.violation = schedule.and_then(|it| violation_of(graph, agents, it, self.exact.as_ref()));
+        self.violation = schedule.and_then(|it| violation_of(graph, agents, window, it, self.exact.as_ref()));
     }
 
-    /// Takes the schedule away. If there is none, the scheduler's reason stays.
+    /// Takes the schedule away. If no agent can do a task, that reason stays.
     pub(super) fn rule_out(&mut self, reason: NoSchedule) {
-        if self.heuristic.is_ok() {
+        if !matches!(self.heuristic, Err(NoSchedule::Scheduler(_))) {
             (self.heuristic, self.exact) = (Err(reason), None);
         }
     }
@@ -122,14 +131,30 @@ impl Scheduled {
     }
 }
 
+fn heuristic(graph: &TaskGraph, agents: &[Agent], window: Option<usize>) -> Result<Schedule, NoSchedule> {
+    let schedule = match graph.delays() {
+        0 => list(graph, agents, Priority::BottomLevel)?,
+        _ => heft(graph, agents)?,
+    };
+    match window.filter(|limit| highest_load(&schedule, graph) > *limit) {
+        Some(limit) => rearrange(graph, agents, &schedule, limit).ok_or(NoSchedule::NoRoom),
+        None => Ok(schedule),
+    }
+}
+
 /// One row for a single agent. A team has one for the parallel regime and, if it can work in batches, one
 /// for the hybrid regime.
-pub(super) fn rows_of(planner: &Planner, surface: &Surface, size: Count, scheduled: &Scheduled) -> Vec<Row> {
+pub(super) fn rows_of(
+    planner: &Planner,
+    overhead: &Overhead,
+    size: Count,
+    scheduled: &Scheduled,
+) -> Vec<Row> {
     let regime = if size == Count::ONE { Regime::Serial } else { Regime::Parallel };
-    let mut rows = vec![scheduled.row(planner, regime, surface.at(size, Count::ONE))];
+    let mut rows = vec![scheduled.row(planner, regime, overhead.at(size, Count::ONE))];
     // If batches of one task are best, show batches of two for comparison.
-    let best = surface.best_batch(size);
-    let hybrid = if best.batch > Count::ONE { best } else { surface.at(size, Count::nearest(2)) };
+    let best = overhead.best_batch(size);
+    let hybrid = if best.batch > Count::ONE { best } else { overhead.at(size, Count::nearest(2)) };
     if hybrid.batch > Count::ONE {
         rows.push(scheduled.row(planner, Regime::Hybrid, hybrid));
     }
@@ -140,21 +165,38 @@ pub(super) fn rows_of(planner: &Planner, surface: &Surface, size: Count, schedul
 fn violation_of(
     graph: &TaskGraph,
     agents: &[Agent],
+    window: Option<usize>,
     schedule: &Schedule,
     best: Option<&Schedule>,
 ) -> Option<String> {
-    if let Err(violation) = verify(schedule, graph, agents) {
-        return Some(violation.to_string());
+    let check = |schedule: &Schedule| {
+        verify(schedule, graph, agents).map_err(|violation| violation.to_string())?;
+        let Some(limit) = window else { return Ok(()) };
+
+        let load = highest_load(schedule, graph);
+        if load > limit {
+            return Err(format!("an agent gets {load} tasks, but its context window holds {limit}"));
+        }
+        Ok(())
+    };
+
+    if let Err(violation) = check(schedule) {
+        return Some(violation);
     }
-    let Some(best) = best else { return outside_the_laws(graph, agents, schedule.makespan) };
-    if let Err(violation) = verify(best, graph, agents) {
-        return Some(format!("the best schedule: {violation}"));
+    if let Some(best) = best {
+        if let Err(violation) = check(best) {
+            return Some(format!("the best schedule: {violation}"));
+        }
+        let (makespan, lower, upper) = (best.makespan, schedule.bounds.lower, schedule.makespan);
+        if !(lower..=upper).contains(&makespan) {
+            return Some(format!(
+                "the best schedule takes {makespan} ticks, which is not between {lower} and {upper}"
+            ));
+        }
     }
-    let (makespan, lower, upper) = (best.makespan, schedule.bounds.lower, schedule.makespan);
-    if (lower..=upper).contains(&makespan) {
-        return outside_the_laws(graph, agents, schedule.makespan);
-    }
-    Some(format!("the best schedule takes {makespan} ticks, which is not between {lower} and {upper}"))
+
+    // An agent whose window is full stays idle, so Graham's bound does not apply.
+    if window.is_some() { None } else { outside_the_laws(graph, agents, schedule.makespan) }
 }
 
 /// Compares the length of a schedule with the bounds of Graham and Brent, without relying on the bounds
@@ -186,9 +228,9 @@ mod tests {
         let (graph, agents) = problem();
         let good = list(&graph, &agents, Priority::BottomLevel).expect("a schedule");
         let best = exact(&graph, &agents[..], MAX_NODES).expect("a schedule");
-        assert_eq!(violation_of(&graph, &agents, &good, Some(&best)), None);
+        assert_eq!(violation_of(&graph, &agents, None, &good, Some(&best)), None);
         let noticed = |schedule: &Schedule, best: &Schedule, expected: &str| {
-            let said = violation_of(&graph, &agents, schedule, Some(best)).expect("it is noticed");
+            let said = violation_of(&graph, &agents, None, schedule, Some(best)).expect("it is noticed");
             assert!(said.contains(expected), "{said}");
         };
         let changed = |change: fn(&mut Schedule)| {
@@ -209,6 +251,16 @@ mod tests {
     }
 
     #[test]
+    fn a_schedule_that_exceeds_a_window_is_noticed() {
+        let (graph, agents) = problem();
+        let schedule = list(&graph, &agents, Priority::BottomLevel).expect("a schedule");
+
+        assert_eq!(violation_of(&graph, &agents, Some(2), &schedule, None), None);
+        let violation = violation_of(&graph, &agents, Some(1), &schedule, None);
+        assert_eq!(violation.as_deref(), Some("an agent gets 2 tasks, but its context window holds 1"));
+    }
+
+    #[test]
     fn schedules_outside_the_bounds_are_noticed() {
         let (graph, agents) = problem();
         let of = |makespan| outside_the_laws(&graph, &agents, makespan);
@@ -218,9 +270,9 @@ mod tests {
     #[test]
     fn an_invalid_schedule_is_never_advised() {
         let (graph, agents) = problem();
-        let mut scheduled = Scheduled::new(&graph, &agents);
+        let mut scheduled = Scheduled::new(&graph, &agents, None);
         assert_eq!(scheduled.makespan(), Some(3));
-        scheduled.verify(&graph, &Agent::alike(1));
+        scheduled.verify(&graph, &Agent::alike(1), None);
         assert_eq!((scheduled.makespan(), scheduled.verified()), (None, None));
     }
 }

@@ -7,10 +7,11 @@
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
+use super::overhead::Overhead;
 use super::rows::{NoSchedule, ROUNDING, Row, Scheduled, rows_of};
 use super::{NEAR, Planner};
 use crate::coordination::numbers::Count;
-use crate::coordination::regimes::{Point, Surface};
+use crate::coordination::regimes::Point;
 
 /// The table has every team up to this size. Above it, each team is a third larger than the last.
 const TABULATED: u32 = 16;
@@ -31,7 +32,7 @@ pub fn team_sizes(most: Count, each: u32, part: u32) -> impl Iterator<Item = Cou
 
 pub(super) struct Search<'a> {
     planner: &'a Planner,
-    surface: Surface,
+    overhead: Overhead,
     /// The smallest and the largest team that can do the work.
     fewest: Count,
     most: Count,
@@ -46,7 +47,7 @@ pub(super) struct Search<'a> {
 
 impl<'a> Search<'a> {
     /// Schedules the teams that every table has.
-    pub(super) fn new(planner: &'a Planner, surface: Surface, fewest: Count, most: Count) -> Self {
+    pub(super) fn new(planner: &'a Planner, overhead: Overhead, fewest: Count, most: Count) -> Self {
         let (graph, speeds) = (&planner.graph, planner.team(most).iter().map(|it| u64::from(it.speed.get())));
         let fastest = speeds.clone().max().unwrap_or(1);
         let span = graph.levels(|task| graph.tasks()[task].time.div_ceil(fastest)).into_iter().max();
@@ -56,7 +57,7 @@ impl<'a> Search<'a> {
         });
         let (span, speeds) = (span.unwrap_or_default(), speeds.collect());
         let (makespans, table) = (BTreeMap::new(), BTreeMap::new());
-        let mut search = Self { planner, surface, fewest, most, span, speeds, makespans, table };
+        let mut search = Self { planner, overhead, fewest, most, span, speeds, makespans, table };
         for size in team_sizes(most, TABULATED, 3).chain([fewest]) {
             search.tabulate(size);
         }
@@ -73,12 +74,12 @@ impl<'a> Search<'a> {
     /// Schedules a team, verifies the schedule, and adds it to the table.
     pub(super) fn tabulate_anew(&mut self, size: Count) -> Scheduled {
         let mut scheduled = self.planner.schedule(size);
-        scheduled.verify(&self.planner.graph, self.planner.team(size));
+        scheduled.verify(&self.planner.graph, self.planner.team(size), self.planner.window());
         if size < self.fewest {
             scheduled.rule_out(NoSchedule::TooFewAgents { needed: self.fewest });
         }
         self.makespans.insert(size, scheduled.makespan());
-        self.table.insert(size, rows_of(self.planner, &self.surface, size, &scheduled));
+        self.table.insert(size, rows_of(self.planner, &self.overhead, size, &scheduled));
         scheduled
     }
 
@@ -93,7 +94,7 @@ impl<'a> Search<'a> {
     /// The time of a team that has been tried, with its best batch.
     pub(super) fn point(&self, size: Count) -> Option<Point> {
         let makespan = (*self.makespans.get(&size)?)?;
-        Some(Point { time: self.time(makespan, size), ..self.surface.best_batch(size) })
+        Some(Point { time: self.time(makespan, size), ..self.overhead.best_batch(size) })
     }
 
     /// The fastest team of two or more so far. Of equally fast ones, the smallest.
@@ -183,7 +184,7 @@ impl<'a> Search<'a> {
 
     /// A makespan plus the least overhead of a team of this size.
     fn time(&self, makespan: u64, size: Count) -> f64 {
-        self.planner.time(makespan) + self.surface.best_batch(size).overhead
+        self.planner.time(makespan) + self.overhead.best_batch(size).overhead
     }
 }
 

@@ -30,11 +30,23 @@ pub fn exact(
     durations: &(impl Durations + ?Sized),
     most_nodes: u64,
 ) -> Result<Schedule, ScheduleError> {
-    let (tasks, agents) = (graph.tasks().len(), durations.agents());
+    let tasks = graph.tasks().len();
     if tasks > MOST_TASKS {
         return Err(ScheduleError::TooManyTasks { tasks });
     }
-    let best = heft(graph, durations)?;
+    improve(graph, durations, heft(graph, durations)?, tasks, most_nodes)
+}
+
+/// The shortest schedule that gives no agent more than `limit` tasks that take time. `best` must be such a schedule, and
+/// the graph must have at most [`MOST_TASKS`] tasks.
+pub(crate) fn improve(
+    graph: &TaskGraph,
+    durations: &(impl Durations + ?Sized),
+    best: Schedule,
+    limit: usize,
+    most_nodes: u64,
+) -> Result<Schedule, ScheduleError> {
+    let (tasks, agents) = (graph.tasks().len(), durations.agents());
     let ranges = ranges(graph, durations)?;
     let time = |agent| move |task| durations.duration(graph, task, agent);
     let columns: Vec<Vec<_>> = (0..agents).map(|agent| (0..tasks).map(time(agent)).collect()).collect();
@@ -49,7 +61,12 @@ pub fn exact(
         best,
         nodes: most_nodes,
     };
-    let start = Beginning { placements: vec![None; tasks], free: vec![0; agents], last: 0 };
+    let start = Beginning {
+        placements: vec![None; tasks],
+        free: vec![0; agents],
+        room: vec![limit; agents],
+        last: 0,
+    };
     search.go_on(&start).ok_or(ScheduleError::TooHard { nodes: most_nodes })?;
     let Schedule { placements, makespan, .. } = search.best;
     Ok(Schedule { agents, placements, makespan, bounds: Bounds { lower: makespan, upper: makespan } })
@@ -75,6 +92,8 @@ struct Beginning {
     placements: Vec<Option<Placement>>,
     /// For each agent, when it is free.
     free: Vec<u64>,
+    /// For each agent, how many more tasks fit in its context window.
+    room: Vec<usize>,
     /// When the task that was added last starts.
     last: u64,
 }
@@ -99,9 +118,15 @@ impl Search<'_> {
             let mut then = from.clone();
             then.placements[task] = Some(placement);
             then.free[placement.agent] = placement.finish;
+            then.room[placement.agent] -= self.size(task);
             then.last = placement.start;
             self.go_on(&then)
         })
+    }
+
+    /// How much room a task takes in a context window.
+    fn size(&self, task: usize) -> usize {
+        usize::from(self.graph.tasks()[task].time > 0)
     }
 
     fn could_be_next(&self, task: usize, from: &Beginning) -> bool {
@@ -117,7 +142,7 @@ impl Search<'_> {
             Some((task, Placement { agent, start, finish: start + times[task]? }))
         };
         let all = self.times.iter().enumerate().filter_map(option);
-        all.filter(|(_, it)| it.start >= from.last).collect()
+        all.filter(|(_, it)| it.start >= from.last && from.room[it.agent] >= self.size(task)).collect()
     }
 
     /// When the results the task depends on arrive, counting only tasks that are placed. Without an agent,
@@ -147,7 +172,7 @@ impl Search<'_> {
     ///
     /// No further task starts before the one added last, so it does not matter how long before that an agent
     /// became free. It matters which agent has a result only if another task still needs it and sending it
-    /// takes time. Identical agents can be swapped.
+    /// takes time. Room beyond the remaining tasks is of no use. Identical agents can be swapped.
     fn essence(&self, from: &Beginning) -> Vec<u64> {
         let needed = |task: usize| {
             let left = self.graph.successors(task).filter(|(next, _)| from.placements[*next].is_none());
@@ -163,7 +188,11 @@ impl Search<'_> {
                 lies_at[placement.agent] |= u64::from(travels) << task;
             }
         }
-        let agent = |agent: usize| [self.kinds[agent], from.free[agent].max(from.last), lies_at[agent]];
+        let remaining = from.placements.iter().filter(|placement| placement.is_none()).count();
+        let agent = |agent: usize| {
+            let room = from.room[agent].min(remaining) as u64;
+            [self.kinds[agent], from.free[agent].max(from.last), lies_at[agent], room]
+        };
         let mut agents: Vec<_> = (0..from.free.len()).map(agent).collect();
         agents.sort_unstable();
         [done, from.last].into_iter().chain(agents.into_iter().flatten()).chain(arrivals).collect()

@@ -31,6 +31,7 @@ pub mod heft;
 pub mod list;
 mod marks;
 pub mod verify;
+pub(super) mod window;
 
 use alloc::vec;
 use alloc::vec::Vec;

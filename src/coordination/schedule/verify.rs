@@ -127,6 +127,15 @@ pub fn verify(
     Ok(())
 }
 
+/// The most tasks that one agent has in its context window. A task that takes no time takes no room.
+pub(crate) fn highest_load(schedule: &Schedule, graph: &TaskGraph) -> usize {
+    let tasks = graph.tasks().iter().zip(&schedule.placements);
+    let mut holders: Vec<_> =
+        tasks.filter(|(task, _)| task.time > 0).map(|(_, placed)| placed.agent).collect();
+    holders.sort_unstable();
+    holders.chunk_by(usize::eq).map(<[usize]>::len).max().unwrap_or_default()
+}
+
 fn in_order(to: usize, placements: &[Placement], graph: &TaskGraph) -> Result<(), Violation> {
     let Placement { agent, start, .. } = placements[to];
     for (from, delay) in graph.predecessors(to) {

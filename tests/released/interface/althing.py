@@ -48,7 +48,7 @@ COMMANDS = [
     "fit data/build-times.csv",
     "fit data/specsdm91.csv --as latency --k-column 1 --value-column 2 --decimal point",
 ]
-# One agent gets the three short tasks, which exceed its context window.
+# The three short tasks do not fit in one agent's context window.
 SMALL_WINDOW = {
     "agents": 2,
     "tasks": [{"name": name, "time": time} for name, time in [("a", 3), ("b", 1), ("c", 1), ("d", 1)]],

@@ -64,9 +64,12 @@ fn text_and_advice(problem: &Value) -> (String, Value) {
 }
 
 #[test]
-fn a_warning_appears_exactly_if_the_schedule_exceeds_the_window() {
-    let (text, _) = text_and_advice(&independent_tasks(&[3, 1, 1, 1], 2, 2));
-    assert!(text.contains("one agent gets 3 tasks, but its context window holds only 2."), "{text}");
+fn a_verified_schedule_keeps_the_window() {
+    let mut problem = independent_tasks(&[14, 2, 2, 2, 2, 2, 2, 2], 8, 4);
+    let answer = "Use 3 agents. A verified schedule takes 14.00.";
+    assert!(text_and_advice(&problem).0.starts_with(answer));
+    problem.as_object_mut().expect("an object").remove("agents");
+    assert!(text_and_advice(&problem).0.starts_with(answer));
 
     let mut random = ChaCha8Rng::seed_from_u64(1);
     for _ in 0..sized(20, 500) {
@@ -78,21 +81,21 @@ fn a_warning_appears_exactly_if_the_schedule_exceeds_the_window() {
         let schedule = advice["schedule"].as_array().expect("a list");
         let work = schedule.iter().filter(|task| task["start"] != task["finish"]);
         let load = |agent: u32| work.clone().filter(|task| task["agent"] == agent).count();
-        let exceeds = (1..=4).any(|agent| load(agent) > window as usize);
-        assert_eq!(text.contains("Warning"), exceeds, "{text}");
-        assert_eq!(advice["warnings"] != json!([]), exceeds, "{advice}");
+        assert!((1..=4).all(|agent| load(agent) <= window as usize), "{text}");
     }
 }
 
+/// With 1.2 syncs, three agents would seem to take 3.32, and two 3.66.
 #[test]
-fn a_smaller_last_batch_counts_as_a_whole_sync() {
+fn teams_are_compared_with_whole_syncs() {
     let mut problem = independent_tasks(&[1; 6], 3, 5);
-    problem["sync"] = json!({"price": 0.5, "shape": "linear"});
+    problem["sync"] = json!({"price": 0.55, "shape": "linear"});
 
     let (text, advice) = text_and_advice(&problem);
-    assert!(text.starts_with("Use 3 agents. A verified schedule takes 4.000, including 2.000 for"), "{text}");
-    assert!(text.contains("instead of 4.000 it uses 3.200."), "{text}");
-    assert!(text.contains(advice["warnings"][0].as_str().expect("a warning")), "{advice}");
+    assert!(text.starts_with("Use 2 agents. A verified schedule takes 4.100, including 1.100 for"), "{text}");
+    let row = text.lines().find(|line| line.contains("advised")).expect("a row");
+    assert!(row.contains("4.100"), "{text}");
+    assert_eq!(number(&advice, "predicted"), 4.1);
 }
 
 #[test]
@@ -119,6 +122,7 @@ fn the_first_line_has_the_time_of_a_simulated_run() {
         let task = Task { time: Positive::new(1.0).expect("a time"), after: Vec::new() };
         let run = simulator::run(&vec![task; tasks], count("agents"), syncs).expect("there is no cycle");
         assert!(text.contains(&format!("schedule takes {:.3}", run.makespan)), "{run:?}: {text}");
+        assert!((number(&advice, "predicted") - run.makespan).abs() < 1e-9, "{run:?}: {advice}");
     }
 }
 

@@ -3,7 +3,6 @@
 use althing::coordination::Count;
 use althing::coordination::advisor::{Advice, Pattern, WorkAs};
 use althing::coordination::planner::{Bottleneck, NEAR, Recommendation};
-use althing::coordination::regimes::Point;
 
 use super::problem::PlanProblem;
 use crate::text::{figure, listed, one_line, quoted};
@@ -11,17 +10,15 @@ use crate::text::{figure, listed, one_line, quoted};
 /// How many agents, how long, what limits that, the smallest team that is nearly as fast, and how to work.
 pub fn sentences(problem: &PlanProblem, it: &Recommendation) -> Vec<String> {
     let (advice, time) = (&it.advice, |time| duration(problem, time));
-    let parts = [
-        (overhead_of_run(problem, advice.point), "syncs and rework"),
-        (advice.predicted - advice.point.time, "the vote"),
-    ];
+    let parts =
+        [(advice.point.overhead, "syncs and rework"), (advice.predicted - advice.point.time, "the vote")];
     let parts = parts
         .iter()
         .filter(|(part, _)| *part > 0.0)
         .map(|(part, what)| format!("{} for {what}", time(*part)));
     let parts = parts.collect::<Vec<_>>().join(" and ");
     let including = if parts.is_empty() { parts } else { format!(", including {parts}") };
-    let (agents, predicted) = (of_agents(advice.point.agents), time(time_of_run(problem, advice)));
+    let (agents, predicted) = (of_agents(advice.point.agents), time(advice.predicted));
     // A column of predecessors that was not recognised makes the time too short, so the assumption stands next to it.
     let is_independent = problem.graph().edges() == 0 && problem.task_names.len() > 1;
     let assumption = if is_independent { " This assumes that all tasks are independent." } else { "" };
@@ -40,67 +37,15 @@ pub fn sentences(problem: &PlanProblem, it: &Recommendation) -> Vec<String> {
         format!("No smaller team is within {percent}% of that.")
     };
     let near = (advice.point.agents > Count::ONE).then_some(near);
-    let sampled = (!it.is_exhaustive)
-        .then(|| "Not every team size was tried, so another may be slightly better.".into());
-    [
-        Some(first),
-        window_warning(problem, it),
-        Some(bottleneck(problem, it)),
-        batch_warning(problem, advice),
-        near,
-        sampled,
-        organisation(problem, advice),
-    ]
-    .into_iter()
-    .flatten()
-    .collect()
+    [Some(first), Some(bottleneck(problem, it)), near, sampling_warning(it), organisation(problem, advice)]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
-/// Says so if an agent gets more tasks than its context window holds. The schedulers ignore the window.
-pub fn window_warning(problem: &PlanProblem, recommendation: &Recommendation) -> Option<String> {
-    let limit = problem.workload().batch_limit()?.get();
-
-    let mut loads = vec![0_u32; recommendation.schedule.agents];
-    for (task, placement) in problem.graph().tasks().iter().zip(&recommendation.schedule.placements) {
-        // The cost model leaves out tasks that take no time.
-        if task.time > 0 {
-            loads[placement.agent] += 1;
-        }
-    }
-
-    let highest = loads.into_iter().max().filter(|load| *load > limit)?;
-    Some(format!(
-        "Warning: one agent gets {highest} tasks, but its context window holds only {limit}. \
-         A schedule that fits may take longer, or need more agents."
-    ))
-}
-
-/// Explains why a run takes longer than the planner predicts, if the printed times differ.
-pub fn batch_warning(problem: &PlanProblem, advice: &Advice) -> Option<String> {
-    let run = duration(problem, time_of_run(problem, advice));
-    let predicted = duration(problem, advice.predicted);
-    (run != predicted).then(|| {
-        format!(
-            "The last batch is not full, but needs a whole sync. The comparison of teams counts only a \
-             fraction of that sync, so instead of {run} it uses {predicted}."
-        )
-    })
-}
-
-/// The predicted time, with whole syncs.
-fn time_of_run(problem: &PlanProblem, advice: &Advice) -> f64 {
-    advice.predicted + (overhead_of_run(problem, advice.point) - advice.point.overhead)
-}
-
-/// The time for syncs and rework if a smaller last batch gets a whole sync. This is `P` in
-/// [`althing::coordination::regimes`].
-pub fn overhead_of_run(problem: &PlanProblem, point: Point) -> f64 {
-    let tasks = problem.workload().job.tasks().get();
-    let Ok(last_batch) = Count::new(tasks % point.batch.get()) else { return point.overhead };
-
-    let share = f64::from(last_batch.get()) / f64::from(tasks);
-    let with_smaller_batches = problem.workload().surface().at(point.agents, last_batch).overhead;
-    point.overhead + share * (with_smaller_batches - point.overhead)
+pub fn sampling_warning(recommendation: &Recommendation) -> Option<String> {
+    let text = "Not every team size was tried, so another may be slightly better.";
+    (!recommendation.is_exhaustive).then(|| text.into())
 }
 
 fn bottleneck(problem: &PlanProblem, it: &Recommendation) -> String {

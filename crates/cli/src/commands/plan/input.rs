@@ -163,7 +163,11 @@ impl PlanInput {
         let team = if are_listed {
             Some(Team::Listed(checked.agents, checked.agent_names))
         } else {
-            count.map(Team::Alike)
+            // An agent whose window is full must be replaced, so the critical path may need one for each task.
+            let tasks = checked.task_names.len() as u32;
+            let overflows =
+                self.context.is_some_and(|context| context.window.get() / context.each.get() < tasks);
+            count.or(overflows.then(|| Count::new(tasks.min(MOST_AGENTS)).ok()).flatten()).map(Team::Alike)
         };
         let mut problem = PlanProblem::new(checked.graph, checked.task_names, ticks, team)?;
         let workload = problem.planner.workload_mut();

@@ -7,7 +7,7 @@ use althing::coordination::criteria::Reason;
 use althing::coordination::planner::{Bottleneck, Recommendation, Row};
 use serde_json::{Value, json};
 
-use super::answer::{batch_warning, window_warning};
+use super::answer::sampling_warning;
 use super::{Report, regime_name, why};
 use crate::error::CommandError;
 use crate::text::print_json;
@@ -63,7 +63,6 @@ impl Report<'_> {
             };
             json!({"work_as": work_as_name(it.work_as), "why": why(it), "costs": costs})
         };
-        let warnings = [window_warning(self.problem, recommendation), batch_warning(self.problem, advice)];
         json!({
             "kind": "advice", "decide": pattern_name(advice.decide), "work_as": work_as_name(advice.work_as),
             "agents": advice.point.agents.get(), "batch": advice.point.batch.get(), "fan_out": advice.fan_out,
@@ -76,7 +75,7 @@ impl Report<'_> {
                 "agents": smallest_near.agents.get(), "batch": smallest_near.batch.get(), "time": smallest_near.time,
             },
             "exhaustive": recommendation.is_exhaustive, "schedule": self.json_of_schedule(recommendation),
-            "warnings": warnings.iter().flatten().collect::<Vec<_>>(),
+            "warnings": Vec::from_iter(sampling_warning(recommendation)),
         })
     }
 

@@ -88,7 +88,7 @@ Other fields, with their defaults in brackets:
   margin    how much faster than one agent a team must be: 0.2 means 20% [0]
   ticks     steps per unit of time, to which times are rounded [1000]
   context   {\"window\": w, \"each\": e}: an agent can keep w tokens in mind, and a task takes e [no limit].
-            This limits the batch and sets the smallest team. If the schedule exceeds it, you get a warning
+            No agent gets more than w / e tasks, and no batch is larger
   decision  {\"faults\": f}: a shared, irreversible decision must survive f crashes [none]
   private   {\"spread\": s, \"bid\": b}: only the agents know their costs, which differ from the average by up
             to the part s; a bid costs b [costs are known]
@@ -102,8 +102,8 @@ Columns of the table:
   scheduled     the time of a verified schedule: a list schedule, HEFT if results take time to travel, or the
                 result of an exact search for up to 12 tasks and agents
   upper bound   the scheduler is never slower
-  overhead      what syncs and rework cost; all times include it. A last batch that is not full counts as a
-                fraction of a sync
+  overhead      what syncs and rework cost; all times include it. A last batch that is not full needs a
+                whole sync
 
 Examples:
   althing plan examples/data/release.csv --gantt release.svg

@@ -10,7 +10,7 @@ use althing::coordination::schedule::gantt::{Labels, gantt_with_critical_path};
 use althing::coordination::sync_cost::Shape;
 use plotters::style::RGBColor;
 
-use super::answer::{duration, of_agents, overhead_of_run};
+use super::answer::{duration, of_agents};
 use super::problem::PlanProblem;
 use crate::chart::{Axis, BLUE, ChartError, Figure, GREEN, GREY, Mark, ORANGE, Panel, Series, series};
 
@@ -37,8 +37,7 @@ pub fn gantt(problem: &PlanProblem, recommendation: &Recommendation) -> String {
     let makespan = duration(problem, problem.planner.time(schedule.makespan));
     let mut title = format!("Schedule for {}: {makespan}", of_agents(point.agents));
     if point.overhead > 0.0 {
-        title +=
-            &format!(", plus {} for syncs and rework", duration(problem, overhead_of_run(problem, point)));
+        title += &format!(", plus {} for syncs and rework", duration(problem, point.overhead));
     }
     let numbered: Vec<_> = (1..=schedule.agents).map(|number| format!("agent {number}")).collect();
     let agents = if problem.agent_names.is_empty() { &numbered } else { &problem.agent_names };

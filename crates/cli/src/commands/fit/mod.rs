@@ -1,14 +1,8 @@
 //! `althing fit`: fits the universal scalability law to measurements.
 //!
-//! | file | content |
-//! |---|---|
-//! | `answer.rs` | words the best team and the serial fraction, with their intervals |
-//! | `print.rs`, `plot.rs` | show the result as tables, JSON or a picture |
-//!
-//! [`althing_table::measurements`] reads the file. `althing_table::fitted` fits the law, and warns about conclusions
-//! that the data do not support.
+//! [`althing_table::measurements`] reads the file. `althing_table::fitted` fits the law, words the answer, and warns about
+//! conclusions that the data do not support. `print.rs` and `plot.rs` show the result as tables, JSON or a picture.
 
-mod answer;
 mod plot;
 mod print;
 #[cfg(test)]

@@ -4,11 +4,11 @@ use std::io::{self, Write, stdout};
 
 use althing::coordination::usl::{Coefficient, Fit, Model};
 use althing_table::Note;
-use althing_table::fitted::{Fitted, is_weighted};
+use althing_table::fitted::{Fitted, answer, is_weighted};
 use althing_table::measurements::{Meaning, Measurements};
 use serde_json::json;
 
-use super::{FLAGS, FitArgs, answer};
+use super::{FLAGS, FitArgs};
 use crate::choices::with_flags;
 use crate::error::CommandError;
 use crate::table::{align_right, table};

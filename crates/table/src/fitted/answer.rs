@@ -3,7 +3,8 @@
 //! The page of `althing-market` follows the same rules in `tax.js`, and its tests compare the two.
 
 use althing::coordination::usl::{Fit, Interval};
-use althing_table::fitted::Fitted;
+
+use super::Fitted;
 
 /// No measurement supports more significant digits of a fraction, even if the law fits exactly.
 const MAX_DIGITS: i32 = 3;

@@ -2,6 +2,8 @@
 //!
 //! `althing fit` and the page of `althing-market` share this module. It is not part of the public interface.
 
+pub mod answer;
+
 use std::collections::BTreeSet;
 
 use althing::coordination::usl::{self, Fit, FitError, Model, PeakInterval};

@@ -5,12 +5,6 @@ import { $, count, figure, html, verdict } from './dom.js';
 import { number, write } from './link.js';
 import { latest, Refusal } from './server.js';
 
-/** The most significant digits of a serial share, and the most decimals of its percentage. */
-const MAX_DIGITS = 3;
-const MAX_DECIMALS = 6;
-/** An end of an interval is not rounded outwards for less than this part of the last digit, which is a rounding error. */
-const TOLERANCE = 1e-6;
-
 export default async function show(link, signal) {
   const [calculate, fit] = [latest('demo/tax', signal), latest('demo/fit', signal)];
   const [sliders, data] = [[...$('settings').querySelectorAll('input')], $('data')];
@@ -29,7 +23,7 @@ export default async function show(link, signal) {
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       verdict($('peak'), 'bad', 'These measurements cannot be fitted:', `${error.message}.`);
-      for (const id of ['fit', 'coefficients', 'doubt', 'reading', 'warnings']) $(id).replaceChildren();
+      for (const id of ['fit', 'coefficients', 'serial', 'reading', 'warnings']) $(id).replaceChildren();
     }
   }
 
@@ -82,74 +76,22 @@ function drawTax({ teams, span }, agents) {
   });
 }
 
-/** The serial share in percent, and its interval. The digits follow the rules of `althing fit`, in its `answer.rs`. */
-function serialShare(fraction, estimate) {
-  const value = 100 * fraction;
-  const decimalsOfFirstDigit = (percent) => -Math.floor(Math.log10(percent));
-  const limited = (decimals) => Math.min(Math.max(decimals, 0), MAX_DECIMALS);
-  if (!estimate) {
-    const decimals = value > 0 ? limited(decimalsOfFirstDigit(value)) : 0;
-    return [`${value.toFixed(decimals)}%`, 'these rows give no interval, so it may be far off'];
-  }
-
-  const low = Math.min(value, 100 * estimate.interval.low);
-  const high = Math.max(value, 100 * estimate.interval.high);
-  const margin = (high - low) / 2;
-  const decimals = limited(Math.min(decimalsOfFirstDigit(margin / 2), decimalsOfFirstDigit(high) + MAX_DIGITS - 1));
-  const scale = 10 ** decimals;
-  const percent = (share) => `${share.toFixed(decimals)}%`;
-  const from = Math.floor(low * scale + TOLERANCE) / scale;
-  const to = Math.ceil(high * scale - TOLERANCE) / scale;
-  return [percent(value), `${percent(from)} to ${percent(to)}`];
-}
-
-/** These replace the coefficients if the measurements do not need a cost per pair. The interval still allows for one. */
-function amdahlFigures({ work, serial_fraction: serial }, sigma, isRunTime) {
-  const alone = isRunTime ? figure('Work', rounded(work), 'time of one agent') : figure('One agent', rounded(1 / work), 'throughput');
-  const [share, interval] = serialShare(serial, sigma.estimate);
-  return [alone, figure('Serial share', share, `by Amdahl’s law; ${interval}`)];
-}
-
-/** The best whole number of agents for a law with this peak. By the law, k + 1 agents beat k exactly if k (k + 1) < peak². */
-function wholeTeam(peak) {
-  const below = Math.floor(peak);
-  return below * (below + 1) < peak * peak ? below + 1 : below;
-}
-
-/** The headline about the peak, and the sentence below it. `largest` is the largest measured team. */
-function bestTeam(peak, interval, proved, largest) {
-  // A peak far beyond the rows, which may also be infinitely far away, is no advice.
-  const isBounded = Boolean(interval?.high);
-  if (!peak || (!isBounded && peak.k > 2 * largest)) return ['These measurements show no peak.', 'Measure larger teams to look for one.'];
-
-  const headline = `Throughput ${proved ? 'peaks' : 'may peak'} at about ${count(wholeTeam(peak.k), 'agent')}.`;
-  if (!interval) return [headline, 'No interval is known.'];
-
-  const low = wholeTeam(interval.low);
-  if (!isBounded) return [headline, `With 95% confidence, the best number is ${low} or more.`];
-
-  const high = wholeTeam(interval.high);
-  return [headline, `With 95% confidence, the best number is ${low === high ? low : `${low} to ${high}`}.`];
-}
-
-function drawFit({ points, curve, lambda, sigma, kappa, peak, proved, interval, reading, notes, warnings, times, amdahl, doubt }) {
+/** The server words the best team and the serial fraction, as `althing fit` does. */
+function drawFit({ points, curve, lambda, kappa, proved, best_team: headline, serial_fraction: serial, reading, notes, warnings, times, amdahl }) {
   const range = ({ low, high }) => `${rounded(low)} to ${rounded(high)}`;
   const coefficient = (name, { value, estimate }) => figure(name, rounded(value), estimate ? range(estimate.interval) : 'at its bound');
-  const serial = figure('Serial share', ...serialShare(sigma.value, sigma.estimate));
-  const figures = times
-    ? [figure('Work', rounded(times.work), 'time of one agent'), serial, figure('Coordination', rounded(times.coordination_cost), 'time per further agent')]
-    : [coefficient('One agent', lambda), serial, coefficient('Cost per pair', kappa)];
-  $('coefficients').replaceChildren(...(amdahl ? amdahlFigures(amdahl, sigma, Boolean(times)) : figures));
+  const [alone, cost] = times
+    ? [figure('Work', rounded(times.work), 'time of one agent'), figure('Coordination', rounded(times.coordination_cost), 'time per further agent')]
+    : [amdahl ? figure('One agent', rounded(1 / amdahl.work), 'throughput') : coefficient('One agent', lambda), coefficient('Cost per pair', kappa)];
+  // Amdahl's law has no cost of coordination.
+  $('coefficients').replaceChildren(alone, amdahl ? '' : cost);
+  $('serial').replaceChildren(html('b', {}, 'Serial fraction:'), ` ${serial}.`);
+
   const otherNotes = notes.filter((note) => !warnings.includes(note));
   $('reading').textContent = `${[`Read ${reading}`, ...otherNotes].join('; ')}.`;
 
-  // The doubt about the serial share belongs directly below that figure.
-  const paragraph = (warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`);
-  $('doubt').replaceChildren(...warnings.filter((warning) => warning === doubt).map(paragraph));
-  $('warnings').replaceChildren(...warnings.filter((warning) => warning !== doubt).map(paragraph));
-
-  const [headline, certainty] = bestTeam(peak, interval, proved, Math.max(...points.map(([agents]) => agents)));
-  verdict($('peak'), proved ? 'good' : 'warn', headline, certainty);
+  $('warnings').replaceChildren(...warnings.map((warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`)));
+  verdict($('peak'), proved ? 'good' : 'warn', headline, '');
 
   const edge = (side) => curve.map(([agents, { confidence }]) => [agents, confidence[side]]);
   const law = curve.map(([agents, { throughput }]) => [agents, throughput]);

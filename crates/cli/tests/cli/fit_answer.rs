@@ -65,9 +65,9 @@ fn no_whole_team_beats_the_best_one() {
 fn the_serial_fraction_has_only_the_digits_that_its_interval_supports() {
     for (rows, expected) in [
         ("1,100 2,53 4,29 8,18 16,15 32,17", "3.8% (95% interval: 2.4% to 5.8%)"),
-        ("1,100 2,55 3,40 4,32 5,31 6,30 7,30 8,30", "1% (95% interval: 0% to 8%)"),
+        ("1,100 2,55 3,40 4,32 5,31 6,30 7,30 8,30", "between 0% and 8% (95% interval)"),
         ("1,100 2,55 5,28 10,19", "10.0% (95% interval: 10.0% to 10.0%)"),
-        ("1,125 2,51 4,48 8,47.5", "33% (these rows give no interval, so it may be far off)"),
+        ("1,125 2,51 4,48 8,47.5", "these rows do not decide it"),
     ] {
         assert_eq!(serial_fraction(&text(&table("threads,seconds", rows))), expected, "{rows}");
     }
@@ -91,16 +91,25 @@ fn the_printed_interval_contains_the_calculated_one_and_usually_the_truth() {
         let json = json(&table);
 
         let line = serial_fraction(&text);
-        let Some(calculated) = json["sigma"]["interval"].as_array() else {
-            assert!(line.contains("no interval"), "{text}");
-            continue;
+        let numbers = line.replace("(95% interval", "");
+        let percentages = numbers
+            .split(' ')
+            .filter_map(|word| word.trim_end_matches(')').strip_suffix('%')?.parse::<f64>().ok());
+        let (low, high) = match percentages.collect::<Vec<_>>()[..] {
+            [value, low, high] => {
+                assert!((value / 2.0..=value).contains(&low), "{text}");
+                assert!((value..=2.0 * value).contains(&high), "{text}");
+                (low, high)
+            }
+            [low, high] => (low, high),
+            _ => {
+                assert_eq!(line, "these rows do not decide it");
+                continue;
+            }
         };
-        let percentages =
-            line.split(' ').filter_map(|word| word.trim_end_matches(')').strip_suffix('%')?.parse().ok());
-        let [value, low, high]: [f64; 3] = percentages.collect::<Vec<_>>().try_into().expect("three numbers");
 
+        let calculated = json["sigma"]["interval"].as_array().expect("an interval");
         let interval = low / 100.0 - 1e-9..=high / 100.0 + 1e-9;
-        assert!(interval.contains(&(value / 100.0)), "{text}");
         assert!(calculated.iter().all(|end| interval.contains(&end.as_f64().expect("a number"))), "{text}");
         intervals += 1;
         misses += usize::from(!interval.contains(&sigma));

@@ -1,5 +1,4 @@
-//! `althing fit` prints one serial fraction, which belongs to the law that it names. If the rows allow a much smaller
-//! one, the next line says so.
+//! `althing fit` prints a single serial fraction only if the rows decide it. It belongs to the law that `fit` names.
 
 use althing_test_support::sized;
 use proptest::prelude::*;
@@ -9,102 +8,65 @@ use rand_chacha::ChaCha8Rng;
 use crate::command::{althing, lines, number, printed};
 
 const SIZES: [f64; 6] = [1.0, 2.0, 3.0, 4.0, 8.0, 16.0];
-const DOUBT: &str = "these rows do not decide";
 
 #[test]
-fn run_times_that_level_off_are_a_third_serial() {
+fn json_has_one_fraction_which_is_that_of_the_chosen_law() {
     let table = b"threads,seconds\n1,125\n2,51\n4,48\n8,47.5\n";
-    let text = printed(&althing(&["fit", "-"], table));
-    assert!(text.contains("law: Amdahl's law"), "{text}");
-    assert_eq!(serial_fraction(&text), 0.33, "{text}");
-
-    // The fields `times` and `sigma` still describe the law with kappa.
     let json = &lines(&althing(&["fit", "-", "--json"], table), "fit")[0];
+
+    assert_eq!(json["choice"]["model"], "amdahl");
     assert!((number(&json["choice"], "serial_fraction") - 0.326).abs() < 0.001, "{json}");
-    assert_eq!(json["times"]["serial_fraction"], 0.0);
-    assert_eq!(json["sigma"]["value"], 0.0);
+    assert_eq!(json["times"]["serial_fraction"], json["choice"]["serial_fraction"]);
+    assert_eq!(json["times"]["coordination_cost"], 0.0);
 }
 
-/// The job is 5% serial, and each further thread costs 5 seconds.
+/// The job is 5% serial, and each further thread costs 5 seconds. Amdahl's law would make that 42%.
 #[test]
-fn a_cost_that_four_rows_cannot_prove_is_named_below_the_fraction() {
-    let table = b"threads,seconds\n1,101\n2,56\n4,45\n8,51\n";
-    let doubt = "these rows do not decide how much of the work is serial: Amdahl's law gives 42.4%, but the law with \
-        a cost of coordination gives 6.4%. Measurements of larger teams would tell";
-
-    let text = printed(&althing(&["fit", "-"], table));
-    assert!(
-        text.contains(&format!("serial fraction: 42% (95% interval: 0% to 85%)\nwarning: {doubt}\n")),
-        "{text}"
-    );
-    assert_eq!(text.matches(DOUBT).count(), 1, "{text}");
-
-    let json = &lines(&althing(&["fit", "-", "--json"], table), "fit")[0];
-    assert_eq!(json["warnings"][0], doubt);
-
-    // The advice works.
-    let text = printed(&althing(&["fit", "-"], &[&table[..], b"16,86\n32,163\n"].concat()));
-    assert!((serial_fraction(&text) - 0.05).abs() < 0.01, "{text}");
-    assert!(!text.contains(DOUBT), "{text}");
-}
-
-#[test]
-fn the_doubt_follows_the_fraction_whatever_was_measured() {
+fn a_cost_that_four_rows_cannot_prove_leaves_a_range() {
     for (table, flags) in [
-        ("threads,ops\n1,99\n2,179\n4,222\n8,196\n", &[][..]),
+        ("threads,seconds\n1,101\n2,56\n4,45\n8,51\n", &[][..]),
+        ("threads,ops\n1,99\n2,179\n4,222\n8,196\n", &[]),
         ("clients,latency\n1,101\n2,112\n4,180\n8,408\n", &[]),
         ("ranks,cells,elapsed\n1,1,101\n2,2,112\n4,4,180\n8,8,408\n", &["--work-column", "cells"]),
     ] {
         let text = printed(&althing(&[&["fit", "-"], flags].concat(), table.as_bytes()));
-        assert!(text.contains(&format!("%)\nwarning: {DOUBT}")), "{text}");
-    }
-}
-
-/// A tenth of a percent means nothing for 8 agents, but much for 1,000.
-#[test]
-fn a_small_difference_counts_only_for_large_teams() {
-    let text = printed(&althing(&["fit", "-"], b"ranks,seconds\n1,1050\n64,15.0\n256,4.7\n1024,2.0\n"));
-    assert!(serial_fraction(&text) < 0.002, "{text}");
-    assert!(text.contains(DOUBT), "{text}");
-
-    let text = printed(&althing(&["fit", "-"], b"ranks,seconds\n1,104\n2,48\n4,25\n8,13\n"));
-    assert!(text.contains("rejected law with kappa"), "{text}");
-    assert!(!text.contains(DOUBT), "{text}");
-}
-
-#[test]
-fn a_cost_of_coordination_never_passes_for_serial_work_in_silence() {
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let mut inflated = 0;
-
-    for _ in 0..sized(40, 500) {
-        let sigma = random.random_range(0.0..0.1);
-        let kappa = random.random_range(0.02..0.06);
-        let text = fit_run_times(&[1.0, 2.0, 4.0, 8.0], sigma, kappa, 0.03, &mut random);
-
-        let is_amdahl = text.contains("law: Amdahl's law");
-        assert_eq!(text.contains(DOUBT), is_amdahl, "sigma {sigma}, kappa {kappa}:\n{text}");
-        inflated += usize::from(serial_fraction(&text) > sigma + 0.1);
+        assert!(text.contains("serial fraction: between 0% and "), "{text}");
+        assert_eq!(percentage(&text), None);
     }
 
-    assert!(inflated >= 10, "only {inflated} fits counted the cost as serial work");
+    let text = printed(&althing(&["fit", "-"], b"threads,seconds\n1,101\n2,56\n4,45\n8,51\n16,86\n32,163\n"));
+    assert!(text.contains("serial fraction: between 0% and 16%"), "larger teams narrow the range: {text}");
+}
+
+/// The job is 10% serial, and the machine has four cores.
+#[test]
+fn more_threads_than_cores_do_not_make_the_serial_work_vanish() {
+    let table = b"threads,seconds\n1,100\n2,55\n3,40\n4,32.5\n5,32.8\n6,32.4\n7,33\n8,32.6\n";
+    assert_eq!(percentage(&printed(&althing(&["fit", "-"], table))), None);
 }
 
 #[test]
-fn rows_that_follow_amdahls_law_raise_no_doubt() {
+fn a_single_fraction_is_within_a_factor_of_two_of_the_truth() {
     let mut random = ChaCha8Rng::seed_from_u64(1);
-    for _ in 0..sized(20, 300) {
-        for sizes in [&SIZES[..4], &[1.0, 2.0, 4.0, 8.0], &SIZES] {
-            let sigma = random.random_range(0.0_f64..0.9).powi(3);
-            let text = fit_run_times(sizes, sigma, 0.0, 0.01, &mut random);
-            assert!(!text.contains(DOUBT), "sigma {sigma}:\n{text}");
+    let mut decided = 0;
+    let mut wrong = 0;
+
+    for _ in 0..sized(30, 400) {
+        for sizes in [&[1.0, 2.0, 4.0, 8.0][..], &SIZES] {
+            let sigma = random.random_range(0.1_f64..0.8).powi(3);
+            let kappa = if random.random() { random.random_range(0.0..0.06) } else { 0.0 };
+            let text = fit_run_times(sizes, sigma, kappa, 0.03, &mut random);
+
+            if let Some(fraction) = serial_fraction(&text) {
+                wrong += usize::from(!(sigma / 2.0..=2.0 * sigma).contains(&fraction));
+                decided += 1;
+            }
         }
     }
 
-    // Here kappa would take all of the serial fraction, but Amdahl's law is within 2% of every row.
-    let text = printed(&althing(&["fit", "-"], b"threads,seconds\n1,101\n2,50.8\n3,35.3\n4,27.6\n"));
-    assert!(text.contains("rejected law with kappa"), "{text}");
-    assert!(!text.contains(DOUBT), "{text}");
+    assert!(decided >= 15, "only {decided} fits had a single fraction");
+    // Even a narrow 95% interval is sometimes wrong.
+    assert!(100 * wrong <= decided, "{wrong} of {decided} fractions are wrong");
 }
 
 /// Fits run times that are off the law by up to the fraction `noise`.
@@ -136,22 +98,24 @@ proptest! {
         let exact = number(&json["choice"], "serial_fraction");
         prop_assert!((exact - expected).abs() < 0.002, "expected {expected}:\n{text}");
 
-        let decimals = percentage(&text).split_once('.').map_or(0, |(_, decimals)| decimals.len());
-        prop_assert_eq!(percentage(&text), format!("{:.decimals$}", 100.0 * exact));
+        if let Some(percentage) = percentage(&text) {
+            let decimals = percentage.split_once('.').map_or(0, |(_, decimals)| decimals.len());
+            prop_assert_eq!(percentage, format!("{:.decimals$}", 100.0 * exact));
+        }
     }
 }
 
-fn serial_fraction(text: &str) -> f64 {
-    percentage(text).parse::<f64>().expect("it is a number") / 100.0
+fn serial_fraction(text: &str) -> Option<f64> {
+    percentage(text).map(|percentage| percentage.parse::<f64>().expect("it is a number") / 100.0)
 }
 
-/// The only serial fraction in the output. It must come before the table with sigma.
-fn percentage(text: &str) -> &str {
+/// The only serial fraction in the output, if it is a single number. It must come before the table with sigma.
+fn percentage(text: &str) -> Option<&str> {
     assert_eq!(text.matches("serial fraction").count(), 1, "{text}");
     let (before, rest) = text.split_once("serial fraction: ").expect("it is there");
     assert!(!before.contains("sigma"), "{text}");
 
-    rest.split_once('%').expect("it is a percentage").0
+    rest.starts_with(char::is_numeric).then(|| rest.split_once('%').expect("it is a percentage").0)
 }
 
 /// The sigma with the least squared error for this kappa.

@@ -182,14 +182,14 @@ test('the tax has the article’s numbers, sliders, the best team and a fit', as
   await sees('#best', '4 agents'); // 41.07/k + k ln(k+1) is 17.8, 16.7 and 17.2 for 3, 4 and 5 agents.
   await sees('#regimes', '17.2');
   await page.fill('#data', readFileSync(join(ROOT, 'examples/data/specsdm91.csv'), 'utf8'));
-  await sees('#peak', /about 97 agents.*95% confidence.* [\d.]+ to [\d.]+/);
+  await sees('#peak', /best team has 97 agents \(95% interval: \d+ to \d+/);
   assert.deepEqual(await Promise.all(['#fit circle', '#fit g.area'].map(count)), [7, 1]);
   await page.fill('#data', '1, 2\n2, many');
   await sees('#peak', 'row 2: throughput must be a number');
   await page.fill('#data', 'Build\t\nseconds\tusers\n100\t1\n53\t2\n29\t4\n18\t8\n15\t16\n17\t32');
   await sees('#peak', /ambiguous.*Measured/);
   await page.getByLabel('Measured').first().selectOption('time');
-  await sees('#peak', 'about 17 agents');
+  await sees('#peak', 'has 17 agents');
   await sees('#reading', /`seconds` as run time.*skipped: 1/);
   await sees('#coefficients', 'Work');
 });
@@ -198,27 +198,17 @@ test('a peak that the data do not prove comes with the warnings of the command',
   const table = 'threads,throughput\n1,10\n2,18\n4,33\n8,47\n12,58\n16,60\n';
   const { warnings } = JSON.parse(execFileSync(built('althing'), ['fit', '-', '--json'], { input: table }));
   await open('tax');
-  await sees('#peak.good', 'Throughput peaks');
+  await sees('#peak.good', 'The best team has');
   await page.fill('#data', table);
-  await sees('#peak.warn', 'Throughput may peak');
-  assert.deepEqual(await page.locator('#doubt p, #warnings p').allTextContents(), warnings.map((warning) => `Warning: ${warning}.`));
+  await sees('#peak.warn', 'do not prove a peak');
+  assert.deepEqual(await page.locator('#warnings p').allTextContents(), warnings.map((warning) => `Warning: ${warning}.`));
 
   await page.fill('#data', '1, 2\n2, many');
   await sees('#peak', 'cannot be fitted');
-  assert.equal(await count('#warnings p'), 0);
+  assert.equal(await count('#warnings p, #serial b'), 0);
 });
 
-test('the serial share is that of the law that fits', async () => {
-  await open('tax');
-  await page.fill('#data', 'threads,seconds\n1,125\n2,51\n4,48\n8,47.5\n');
-  await sees('#coefficients', /Serial share\s*33%\s*by Amdahl’s law; these rows give no interval/);
-
-  await page.fill('#data', readFileSync(join(ROOT, 'examples/data/build-times.csv'), 'utf8'));
-  await sees('#coefficients', /Serial share\s*3\.8%/);
-  assert.doesNotMatch(await text('#coefficients'), /Amdahl/);
-});
-
-test('the best team and the serial share have the digits and the intervals of the command', async () => {
+test('the best team and the serial fraction are the sentences of the command', async () => {
   await open('tax');
   for (const rows of [
     '1,100 2,53 4,29 8,18 16,15 32,17',
@@ -232,24 +222,11 @@ test('the best team and the serial share have the digits and the intervals of th
   ]) {
     const table = `threads,seconds\n${rows.replaceAll(' ', '\n')}\n`;
     const output = execFileSync(built('althing'), ['fit', '-'], { input: table, encoding: 'utf8' });
-    const [, share, interval] = output.match(/serial fraction: (\S+) \((?:95% interval: )?(.*)\)/);
-    const [, team, teams] = output.match(/^.* (\d+) agents? \(95% interval: (?:only )?(.*)\)/) ?? [];
 
     await page.fill('#data', table);
-    await sees('#coefficients', new RegExp(`Serial share\\s*${share}\\s*(by Amdahl’s law; )?${interval}`));
-    await sees('#peak', team ? new RegExp(`about ${team} agent.* is ${teams}\\.`) : 'show no peak');
+    await sees('#serial', output.match(/serial fraction: .*/)[0]);
+    await sees('#peak', output.split('\n')[0]);
   }
-});
-
-test('a serial share that the rows do not decide has its warning directly below', async () => {
-  await open('tax');
-  await page.fill('#data', 'threads,seconds\n1,101\n2,56\n4,45\n8,51\n');
-  await sees('#coefficients + #doubt', /do not decide.*gives 42\.4%.*gives 6\.4%.*larger teams/);
-  assert.doesNotMatch(await text('#warnings'), /do not decide/);
-
-  await page.fill('#data', '1, 2\n2, many');
-  await sees('#peak', 'cannot be fitted');
-  assert.equal(await count('#doubt p'), 0);
 });
 
 test('the keyboard alone works every demonstration, and its link restores it', async () => {

@@ -88,7 +88,8 @@ fn pasted_run_times_are_fitted() {
     let table = "Build;%0Aseconds;threads%0A100,0;1%0A53;2%0A29;4%0A18;8%0A15;16%0A17;32";
     let (status, fit) = server.get(&format!("/demo/fit?data={table}"));
     assert_eq!(status, 200, "{fit}");
-    assert!((fit["peak"]["k"].as_f64().expect("a peak") - 17.14).abs() < 0.005, "{fit}");
+    assert_eq!(fit["best_team"], "The best team has 17 agents (95% interval: 16 to 19).");
+    assert_eq!(fit["serial_fraction"], "3.8% (95% interval: 2.4% to 5.8%)");
     assert!(fit["reading"].as_str().expect("text").contains("`seconds` as run time"), "{fit}");
 }
 
@@ -108,32 +109,19 @@ fn the_page_has_every_warning_of_the_command_and_calls_no_doubted_peak_proved() 
         }
 
         let data = Measurements::read(table.as_bytes(), &Options::default()).expect("a table");
-        let warnings = Fitted::new(&data).expect("a fit").warnings;
-        let expected: Vec<_> = warnings.iter().map(|warning| &warning.text).collect();
+        let fitted = Fitted::new(&data).expect("a fit");
+        let expected: Vec<_> = fitted.warnings.iter().map(|warning| &warning.text).collect();
         let (_, fit) = server.get(&format!("/demo/fit?data={}", table.replace('\n', "%0A")));
         assert_eq!(fit["warnings"], json!(expected), "{table}");
 
         let is_doubted = expected.iter().any(|warning| warning.contains("peak"));
         assert_eq!(fit["proved"], !is_doubted, "{table}");
         proved += usize::from(!is_doubted);
-        doubted += usize::from(is_doubted && !fit["peak"].is_null());
+        doubted += usize::from(is_doubted && fitted.fit.usl.peak().is_some());
     }
 
     assert!(proved > 2, "only {proved} peaks were proved");
     assert!(doubted > 2, "only {doubted} peaks were doubted");
-}
-
-#[test]
-fn the_page_doubts_a_serial_fraction_as_the_command_does() {
-    let server = Server::start(&[]);
-    let fit =
-        |rows: &str| server.get(&format!("/demo/fit?data=threads,seconds%0A{}", rows.replace(' ', "%0A"))).1;
-
-    let undecided = fit("1,101 2,56 4,45 8,51");
-    assert!(undecided["doubt"].as_str().expect("a doubt").contains("gives 6.4%"), "{undecided}");
-    assert_eq!(undecided["doubt"], undecided["warnings"][0]);
-
-    assert!(fit("1,100 2,55.2 4,32.4 8,21.3")["doubt"].is_null());
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Words the two results that people act on, the best team and the serial fraction, and says how certain each is.
-//!
-//! The page of `althing-market` follows the same rules in `tax.js`, and its tests compare the two.
+
+use std::fmt;
 
 use althing::coordination::usl::{Fit, Interval};
 
@@ -10,6 +10,8 @@ use super::Fitted;
 const MAX_DIGITS: i32 = 3;
 /// The most decimals of a percentage. They are enough for a team of millions.
 const MAX_DECIMALS: i32 = 6;
+/// A single fraction is given only if both ends of its interval are within this factor of it.
+const MAX_FACTOR: f64 = 2.0;
 /// The floating-point error that is ignored when a bound is rounded outwards, in units of the last digit.
 const TOLERANCE: f64 = 1e-6;
 
@@ -46,29 +48,56 @@ fn whole_team(peak: f64) -> f64 {
     if below * (below + 1.0) < peak * peak { below + 1.0 } else { below }
 }
 
-/// The serial fraction of the chosen law, with its interval.
-pub fn serial_fraction(fit: &Fit) -> String {
-    let value = 100.0 * fit.chosen_law().speedup.sigma.get();
+/// The serial fraction of the chosen law and its interval, in percent and rounded.
+pub struct SerialFraction {
+    value: f64,
+    low: f64,
+    high: f64,
+    decimals: usize,
+}
 
-    // Amdahl's law counts any cost of coordination as serial work, so only the law with kappa has a reliable interval.
-    let Some(Interval { low, high }) = fit.sigma.estimate.map(|estimate| estimate.interval) else {
-        let decimals = if value > 0.0 { decimals_of_first_digit(value) } else { 0 };
-        let decimals = decimals.clamp(0, MAX_DECIMALS) as usize;
-        return format!("{value:.decimals$}% (these rows give no interval, so it may be far off)");
-    };
-    let low = value.min(100.0 * low);
-    let high = value.max(100.0 * high);
+impl SerialFraction {
+    pub fn of(fit: &Fit) -> Self {
+        let value = 100.0 * fit.chosen_law().speedup.sigma.get();
 
-    // Print just enough decimals that the margin of error is at least 2 units of the last digit.
-    let margin = (high - low) / 2.0;
-    let finest = decimals_of_first_digit(high).saturating_add(MAX_DIGITS - 1);
-    let decimals = decimals_of_first_digit(margin / 2.0).min(finest).clamp(0, MAX_DECIMALS);
-    let scale = 10_f64.powi(decimals);
-    let low = (low * scale + TOLERANCE).floor() / scale;
-    let high = (high * scale - TOLERANCE).ceil().abs() / scale;
+        // Amdahl's law counts any cost of coordination as serial work, so only the law with kappa has a reliable
+        // interval. If that law has sigma at a bound, nothing is ruled out.
+        let interval =
+            fit.sigma.estimate.map_or(Interval { low: 0.0, high: 1.0 }, |estimate| estimate.interval);
+        let low = value.min(100.0 * interval.low);
+        let high = value.max(100.0 * interval.high);
 
-    let decimals = decimals as usize;
-    format!("{value:.decimals$}% (95% interval: {low:.decimals$}% to {high:.decimals$}%)")
+        // Print just enough decimals that the margin of error is at least 2 units of the last digit.
+        let margin = (high - low) / 2.0;
+        let finest = decimals_of_first_digit(high).saturating_add(MAX_DIGITS - 1);
+        let decimals = decimals_of_first_digit(margin / 2.0).min(finest).clamp(0, MAX_DECIMALS);
+        let scale = 10_f64.powi(decimals);
+
+        Self {
+            value: (value * scale).round() / scale,
+            low: (low * scale + TOLERANCE).floor() / scale,
+            high: (high * scale - TOLERANCE).ceil().abs() / scale,
+            decimals: decimals as usize,
+        }
+    }
+
+    /// Whether the interval is narrow enough to give a single number.
+    pub fn is_decided(&self) -> bool {
+        self.high <= MAX_FACTOR * self.value && self.value <= MAX_FACTOR * self.low
+    }
+}
+
+impl fmt::Display for SerialFraction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { value, low, high, decimals } = *self;
+        if self.is_decided() {
+            write!(f, "{value:.decimals$}% (95% interval: {low:.decimals$}% to {high:.decimals$}%)")
+        } else if low > 0.0 || high < 100.0 {
+            write!(f, "between {low:.decimals$}% and {high:.decimals$}% (95% interval)")
+        } else {
+            f.write_str("these rows do not decide it")
+        }
+    }
 }
 
 /// How many decimals it takes to show the first digit of a number. Negative from 10 on, and `i32::MAX` for 0.

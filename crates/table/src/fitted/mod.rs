@@ -16,13 +16,6 @@ use crate::{Choice, Note};
 const MAX_MISS: f64 = 0.25;
 /// Real measurements are never all this close to the law.
 const EXACT: f64 = 1e-7;
-/// Amdahl's law fits well if it is within this fraction of every measured throughput.
-const GOOD_FIT: f64 = 0.02;
-/// People use a serial fraction to predict larger teams. So two fractions are compared on a team this many times as
-/// large as the largest measured one.
-const EXTRAPOLATION: f64 = 8.0;
-/// Two serial fractions may lead to different decisions if their speed-ups on that team differ by more than this factor.
-const DECISIVE_FACTOR: f64 = 1.5;
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct Fitted {
@@ -32,8 +25,6 @@ pub struct Fitted {
     pub peak_interval: Option<PeakInterval>,
     /// Whether the law has a peak, and no warning doubts it.
     pub is_peak_proved: bool,
-    /// The one of the `warnings` that doubts the serial fraction. Show it directly below that number.
-    pub serial_doubt: Option<Note>,
     /// One sentence for each conclusion that the measurements do not support.
     pub warnings: Vec<Note>,
 }
@@ -47,14 +38,11 @@ impl Fitted {
 
         let doubts = peak_warnings(&fit, peak_interval, data);
         let is_peak_proved = doubts.is_empty();
-        let serial_doubt = serial_doubt(&fit, data);
-        let texts =
-            [misread(&fit, data), lost_weights(&fit, data), serial_doubt.clone()].into_iter().flatten();
+        let texts = [misread(&fit, data), lost_weights(&fit, data)].into_iter().flatten();
         let texts = texts.chain(doubts).chain(bounds(&fit)).chain(few_sizes(data));
         let warnings = data.warnings.iter().cloned().chain(texts.map(|text| Note::new(text, None))).collect();
 
-        let serial_doubt = serial_doubt.map(|text| Note::new(text, None));
-        Ok(Self { fit, peak_interval, is_peak_proved, serial_doubt, warnings })
+        Ok(Self { fit, peak_interval, is_peak_proved, warnings })
     }
 }
 
@@ -89,33 +77,6 @@ fn lost_weights(fit: &Fit, data: &Measurements) -> Option<String> {
     let text = "the fit by relative errors did not converge, so this fit assumes equal errors, and the rows with \
         a low throughput hardly count";
     (is_timed(data) && !is_weighted(fit, data)).then(|| text.into())
-}
-
-/// A few small teams seldom prove a cost of coordination. Amdahl's law is then chosen, and counts that cost as serial work.
-fn serial_doubt(fit: &Fit, data: &Measurements) -> Option<String> {
-    let law = fit.chosen_law();
-    let chosen = law.speedup.sigma.get();
-    let other = fit.sigma.value;
-
-    // The two fractions are the same if the law with kappa was chosen, or if kappa is 0.
-    let slowdown = |serial: f64| 1.0 + serial * (EXTRAPOLATION * data.most() - 1.0);
-    let is_decisive = slowdown(chosen) > DECISIVE_FACTOR * slowdown(other);
-
-    // With few rows, kappa follows even slight noise, and can then explain much of what is really serial work.
-    let is_close = |&(k, measured): &(f64, f64)| {
-        k.try_into().is_ok_and(|k| (law.throughput(k) - measured).abs() <= GOOD_FIT * measured)
-    };
-    if !is_decisive || data.points.iter().all(is_close) {
-        return None;
-    }
-
-    let decimals = if chosen < 0.01 { 3 } else { 1 };
-    Some(format!(
-        "these rows do not decide how much of the work is serial: Amdahl's law gives {:.decimals$}%, but the law with \
-         a cost of coordination gives {:.decimals$}%. Measurements of larger teams would tell",
-        100.0 * chosen,
-        100.0 * other
-    ))
 }
 
 /// A row's value and the law's, both as a run time, a latency or a throughput.

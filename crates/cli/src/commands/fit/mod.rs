@@ -64,7 +64,8 @@ Statistics:
   other kinds of errors, unless the rows rule those out. With repetitions, it also contains the interval for
   the mean of each k. An F test at 5% decides whether kappa is needed. If it is not, the serial fraction
   is that of Amdahl's law, from a fit without kappa. That law counts any cost of coordination as serial work,
-  so the interval is that of sigma, and a warning follows if the law with kappa gives a much smaller fraction.
+  so the interval is that of sigma. You get a single fraction only if both ends of the interval are within a
+  factor of two of it, and otherwise the range.
 
   Warnings name conclusions that the measurements do not support. You also get one if the law misses a row
   by more than a quarter, or fits exactly: the table may have been misread.

@@ -4,7 +4,8 @@ use std::io::{self, Write, stdout};
 
 use althing::coordination::usl::{Coefficient, Fit, Model};
 use althing_table::Note;
-use althing_table::fitted::{Fitted, answer, is_weighted};
+use althing_table::fitted::answer::{self, SerialFraction};
+use althing_table::fitted::{Fitted, is_weighted};
 use althing_table::measurements::{Meaning, Measurements};
 use serde_json::json;
 
@@ -25,7 +26,7 @@ pub fn json(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), 
     let peak_interval = fitted.peak_interval.map(|it| (it.low, it.high));
     let choice = &fit.choice;
     let times = (data.meaning == Meaning::Time).then(|| {
-        let it = fit.usl.run_time();
+        let it = fit.chosen_law().run_time();
         json!({
             "work": it.work, "serial_fraction": it.serial_fraction, "coordination_cost": it.coordination_cost,
             "shortest": fit.usl.peak().map(|peak| 1.0 / peak.throughput),
@@ -104,15 +105,14 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
         writeln!(out, "{}", without_kappa(fit))?;
     }
 
-    // The doubts about the table and about the serial fraction are already below the results that they affect.
+    // The warnings about the table are already below the answer.
     let mut warnings = fitted.warnings.clone();
-    warnings
-        .retain(|warning| !data.warnings.contains(warning) && Some(warning) != fitted.serial_doubt.as_ref());
+    warnings.retain(|warning| !data.warnings.contains(warning));
     write_warnings(&mut out, &warnings)?;
     Ok(())
 }
 
-/// If the table was misread, the answer is wrong however narrow its interval is. So those warnings follow at once.
+/// The best team, and the rows that were left out or pooled.
 fn write_answer(out: &mut impl Write, data: &Measurements, fitted: &Fitted) -> io::Result<()> {
     writeln!(out, "{}", answer::best_team(fitted, data.most()))?;
     write_warnings(out, &data.warnings)
@@ -144,10 +144,7 @@ fn peak(fitted: &Fitted) -> String {
 fn by_chosen_law(data: &Measurements, fitted: &Fitted) -> Vec<String> {
     let fit = &fitted.fit;
     let law = fit.chosen_law().run_time();
-    let mut serial = format!("serial fraction: {}", answer::serial_fraction(fit));
-    if let Some(doubt) = &fitted.serial_doubt {
-        serial += &format!("\nwarning: {}", doubt.text);
-    }
+    let serial = format!("serial fraction: {}", SerialFraction::of(fit));
 
     match data.meaning {
         Meaning::Time => {
@@ -188,11 +185,12 @@ fn scaled_speedup(data: &Measurements, fit: &Fit) -> Option<String> {
     let k = data.most();
     let speedup = fit.chosen_law().speedup.speedup(k.try_into().ok()?);
     let serial = Some((k - speedup) / (k - 1.0)).filter(|serial| *serial <= 1.0)?;
-    Some(format!(
-        "scaled speed-up at k = {k}: {}, as by Gustafson's law with a serial fraction of {:.1}%",
-        figure(speedup, 4),
-        100.0 * serial
-    ))
+
+    let mut line = format!("scaled speed-up at k = {k}: {}", figure(speedup, 4));
+    if SerialFraction::of(fit).is_decided() {
+        line += &format!(", as by Gustafson's law with a serial fraction of {:.1}%", 100.0 * serial);
+    }
+    Some(line)
 }
 
 fn choice(fit: &Fit) -> String {

@@ -5,6 +5,7 @@ use althing::coordination::laws::Load;
 use althing::coordination::numbers::Count;
 use althing::coordination::regimes::Job;
 use althing_table::fitted::Fitted;
+use althing_table::fitted::answer::{SerialFraction, best_team};
 use althing_table::measurements::{Meaning, Measurements, Options, WORK};
 use althing_table::{Choice, DecimalMark, Note};
 use anyhow::{Result, anyhow, bail, ensure};
@@ -56,12 +57,12 @@ pub(super) struct Pasted {
 pub(super) fn fit(pasted: Pasted) -> Result<Value> {
     let data = Measurements::read(pasted.data.as_bytes(), &pasted.options()?);
     let data = data.map_err(|error| anyhow!(with_hint(&error.to_string(), error.choice())))?;
-    ensure!(data.points.len() <= ROWS, "there may be {ROWS} rows at most");
+    ensure!(data.points.len() <= ROWS, "this page takes {ROWS} rows at most; `althing fit FILE` takes more");
 
     let with_hints =
         |notes: &[Note]| notes.iter().map(|note| with_hint(&note.text, note.choice)).collect::<Vec<_>>();
-    let Fitted { fit, peak_interval, is_peak_proved, serial_doubt, warnings } =
-        Fitted::new(&data).map_err(|refusal| anyhow!(with_hint(&refusal.text, refusal.choice)))?;
+    let fitted = Fitted::new(&data).map_err(|refusal| anyhow!(with_hint(&refusal.text, refusal.choice)))?;
+    let fit = &fitted.fit;
 
     let largest = data.most();
     let predict = |step: u32| {
@@ -72,17 +73,15 @@ pub(super) fn fit(pasted: Pasted) -> Result<Value> {
         "points": data.points,
         "reading": data.reading(),
         "notes": with_hints(&[&data.warnings[..], &data.notes].concat()),
-        "warnings": with_hints(&warnings),
-        "times": (data.meaning == Meaning::Time).then(|| fit.usl.run_time()),
+        "warnings": with_hints(&fitted.warnings),
+        "times": (data.meaning == Meaning::Time).then(|| fit.chosen_law().run_time()),
         "curve": (0..=80).filter_map(predict).collect::<Vec<_>>(),
         "amdahl": (fit.chosen_law() != fit.usl).then(|| fit.chosen_law().run_time()),
-        "doubt": serial_doubt.map(|doubt| doubt.text),
+        "best_team": best_team(&fitted, largest),
+        "serial_fraction": SerialFraction::of(fit).to_string(),
         "lambda": fit.lambda,
-        "sigma": fit.sigma,
         "kappa": fit.kappa,
-        "peak": fit.usl.peak(),
-        "proved": is_peak_proved,
-        "interval": peak_interval,
+        "proved": fitted.is_peak_proved,
     }))
 }
 
@@ -108,7 +107,7 @@ impl Pasted {
 /// The text, followed by what the visitor can do about it.
 fn with_hint(text: &str, choice: Option<Choice>) -> String {
     let hint = match choice {
-        Some(Choice::Column(WORK)) => "; paste that as the throughput",
+        Some(Choice::Column(WORK)) => "; otherwise, paste the work per unit of time as the throughput",
         Some(Choice::Column(_)) => "; paste only two columns: the agents, and what you measured",
         Some(Choice::Meaning) => "; choose under \u{201c}Measured\u{201d}",
         Some(Choice::DecimalMark) => "; choose under \u{201c}Decimal mark\u{201d}",

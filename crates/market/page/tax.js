@@ -5,6 +5,10 @@ import { $, count, figure, html, verdict } from './dom.js';
 import { number, write } from './link.js';
 import { latest, Refusal } from './server.js';
 
+/** Times that differ by less than this are equal, apart from rounding. */
+const ROUNDING = 1e-9;
+const TOO_LARGE = 'the table is too large for this page. Paste only the columns of the agents and the measured value, or run `althing fit FILE`';
+
 export default async function show(link, signal) {
   const [calculate, fit] = [latest('demo/tax', signal), latest('demo/fit', signal)];
   const [sliders, data] = [[...$('settings').querySelectorAll('input')], $('data')];
@@ -12,17 +16,24 @@ export default async function show(link, signal) {
   const choices = () => Object.fromEntries(selects.map((it) => [it.name, it.value]));
   const settings = () => Object.fromEntries(sliders.map((it) => [it.name, it.valueAsNumber]));
 
+  const hasOwnTable = () => data.value !== data.defaultValue && data.value.trim() !== '';
+  const save = () => write('tax', { ...settings(), ...choices(), data: data.value === data.defaultValue ? '' : data.value || ' ' });
+  let model;
+  const drawModel = () => model && drawTax(model, settings().agents, hasOwnTable());
+
   async function slide() {
     for (const it of sliders) it.previousElementSibling.textContent = it.value;
-    drawTax(await calculate(settings()), settings().agents);
+    model = await calculate(settings());
+    drawModel();
   }
 
   async function paste() {
+    drawModel();
     try {
-      drawFit(await fit({ data: data.value, ...choices() }));
+      drawFit(await fit({ data: data.value, ...choices() }), hasOwnTable());
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      verdict($('peak'), 'bad', 'These measurements cannot be fitted:', `${error.message}.`);
+      verdict($('peak'), 'bad', 'These measurements cannot be fitted:', `${error.status === 414 ? TOO_LARGE : error.message}.`);
       for (const id of ['fit', 'coefficients', 'serial', 'reading', 'warnings']) $(id).replaceChildren();
     }
   }
@@ -32,16 +43,32 @@ export default async function show(link, signal) {
   for (const it of selects) it.value = [...it.options].find(({ value }) => value === link.get(it.name))?.value ?? '';
   await Promise.all([slide(), paste()]);
   $('settings').oninput = slide;
-  data.oninput = $('choices').oninput = paste;
-  const save = () => write('tax', { ...settings(), ...choices(), data: data.value === data.defaultValue ? '' : data.value || ' ' });
+  $('reset').onclick = () => {
+    for (const slider of sliders) slider.value = slider.defaultValue;
+    save();
+    return slide();
+  };
+  $('choices').oninput = paste;
+
+  // The choices belong to one table, and must not override the header of the next. Other numbers make no new table.
+  let words = wordsOf(data.value);
+  data.oninput = () => {
+    const before = words;
+    words = wordsOf(data.value);
+    if (words && words !== before) for (const select of selects) select.value = '';
+    return paste();
+  };
   addEventListener('input', save, { signal });
 }
 
-function drawTax({ teams, span }, agents) {
+const wordsOf = (table) => [...new Set(table.match(/\p{L}+/gu))].join(' ');
+
+/** Beside the visitor's own table, the sliders name no best team: they know nothing of that table. */
+function drawTax({ teams, span }, agents, hasOwnTable) {
   const { rows } = teams[agents - 1];
   // The article's formula for a hybrid team can promise more than the chain of tasks or the number of agents allows.
-  const isPossible = (time) => time + 1e-9 >= Math.max(span, rows[0].time / agents);
-  const fastest = rows.filter(({ time }) => isPossible(time)).reduce((a, b) => (b.time < a.time ? b : a)).regime;
+  const isPossible = (time) => time + ROUNDING >= Math.max(span, rows[0].time / agents);
+  const fastest = rows.filter(({ time }) => isPossible(time)).reduce((a, b) => (b.time < a.time - ROUNDING ? b : a)).regime;
   $('regimes').replaceChildren(...rows.map(({ regime, time, overhead }) => {
     if (!isPossible(time)) return figure(regime, time.toFixed(1), 'out of reach for this team', '');
     const wins = regime === fastest;
@@ -49,15 +76,16 @@ function drawTax({ teams, span }, agents) {
   }));
 
   const parallel = (team) => team.rows[1];
-  const best = teams.reduce((a, b) => (parallel(b).time < parallel(a).time ? b : a));
+  const best = teams.reduce((a, b) => (parallel(b).time < parallel(a).time - ROUNDING ? b : a));
   const [now, next] = [parallel(best), parallel(teams[best.agents])];
   const tax = next.overhead - now.overhead;
   const saved = now.time - next.time + tax;
-  const gain = saved < 1e-9
+  const gain = saved < ROUNDING
     ? `nothing, because the longest chain of tasks takes ${span.toFixed(1)} units`
     : `${saved.toFixed(2)} units of work`;
   const why = `In parallel, the work takes at least ${now.time.toFixed(1)} units of time. One more agent would add ${tax.toFixed(2)} units of coordination and save ${gain}.`;
-  verdict($('best'), 'good', `The best team has ${count(best.agents, 'agent')}.`, why);
+  if (hasOwnTable) verdict($('best'), 'quiet', 'The answer for your table is below.', 'This chart shows only the article’s model.');
+  else verdict($('best'), 'good', `The best team has ${count(best.agents, 'agent')}.`, why);
 
   const point = (team, regime = 1) => [team.agents, rows[0].time / team.rows[regime].time];
   const top = Math.max(point(best)[1], 2) * 1.25;
@@ -71,13 +99,13 @@ function drawTax({ teams, span }, agents) {
       { shape: 'line', colour: 'warn', name: 'hybrid', points: teams.map((team) => point(team, 2)) },
       { shape: 'line', colour: 'data', name: 'parallel', points: teams.map((team) => point(team)) },
       { shape: 'dots', colour: 'data', name: 'your team', points: [point(teams[agents - 1])] },
-      { shape: 'dots', colour: 'good', name: 'best team', points: [point(best)] },
+      ...(hasOwnTable ? [] : [{ shape: 'dots', colour: 'good', name: 'best team', points: [point(best)] }]),
     ],
   });
 }
 
 /** The server words the best team and the serial fraction, as `althing fit` does. */
-function drawFit({ points, curve, lambda, kappa, proved, best_team: headline, serial_fraction: serial, reading, notes, warnings, times, amdahl }) {
+function drawFit({ points, curve, lambda, kappa, proved, best_team: headline, serial_fraction: serial, reading, notes, warnings, times, amdahl }, isOwnTable) {
   const range = ({ low, high }) => `${rounded(low)} to ${rounded(high)}`;
   const coefficient = (name, { value, estimate }) => figure(name, rounded(value), estimate ? range(estimate.interval) : 'at its bound');
   const [alone, cost] = times
@@ -91,7 +119,7 @@ function drawFit({ points, curve, lambda, kappa, proved, best_team: headline, se
   $('reading').textContent = `${[`Read ${reading}`, ...otherNotes].join('; ')}.`;
 
   $('warnings').replaceChildren(...warnings.map((warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`)));
-  verdict($('peak'), proved ? 'good' : 'warn', headline, '');
+  verdict($('peak'), proved ? 'good' : 'warn', headline, isOwnTable ? '' : 'This is the answer for the example table.');
 
   const edge = (side) => curve.map(([agents, { confidence }]) => [agents, confidence[side]]);
   const law = curve.map(([agents, { throughput }]) => [agents, throughput]);

@@ -229,6 +229,46 @@ test('the best team and the serial fraction are the sentences of the command', a
   }
 });
 
+const RUN_TIMES = 'threads,seconds\n1,100\n2,53\n4,29\n8,18\n16,15\n32,17\n';
+
+test('a pasted table has the only best team, and outlasts a reset of the sliders', async () => {
+  await open('tax?cost=1');
+  await page.fill('#data', RUN_TIMES);
+  await sees('#peak', 'has 17 agents');
+  assert.equal((await text('main')).match(/best team/g).length, 1);
+
+  await click('The article’s settings');
+  await sees('#regimes', '9.6');
+  await page.waitForURL(/cost=0\.15.*data=threads/);
+  assert.equal(await page.inputValue('#data'), RUN_TIMES);
+});
+
+test('a choice holds while the numbers change, but not for the next header', async () => {
+  const table = RUN_TIMES.replace('seconds', 'result');
+  await open('tax');
+  await page.fill('#data', table);
+  await page.getByLabel('Measured').first().selectOption('time');
+  await page.fill('#data', `${table}64,25\n`);
+  await page.waitForFunction(() => document.querySelectorAll('#fit circle').length === 7);
+  await sees('#reading', '`result` as run time');
+
+  await page.fill('#data', 'threads,ops/s\n1,10\n2,19\n4,33\n8,48\n');
+  await sees('#reading', '`ops/s` as throughput');
+});
+
+test('with free coordination, the best team is the smallest that reaches the chain', async () => {
+  for (const [chain, team] of [[100, '1 agent'], [50, '2 agents'], [25, '4 agents'], [20, '5 agents'], [10, '10 agents']]) {
+    await open(`tax?tasks=24&cost=0&chain=${chain}`);
+    assert.ok((await text('#best')).includes(`has ${team}.`), `chain ${chain}`);
+  }
+});
+
+test('a table that is too large for the page gets the remedy', async () => {
+  await open('tax');
+  await page.fill('#data', `${RUN_TIMES}# ${'a remark '.repeat(4000)}`);
+  await sees('#peak', /too large for this page.*althing fit FILE/);
+});
+
 test('the keyboard alone works every demonstration, and its link restores it', async () => {
   async function restores(address) {
     await page.waitForURL(address);

@@ -76,7 +76,7 @@ export function matching(store, { only, find, near }, before) {
   return tasks.length === before.length && tasks.every((task, at) => task === before[at]) ? before : tasks;
 }
 
-function mentions({ task, title, key, kind, agent, needs, touches, history = [] }, text) {
-  const texts = [title, key, kind, agent, ...needs, ...touches, ...history.map((attempt) => attempt.agent)];
+function mentions({ task, title, key, kind, agent, state, note, why, needs, touches, history = [] }, text) {
+  const texts = [title, key, kind, agent, note, state === 'failed' ? why : '', ...needs, ...touches, ...history.map((attempt) => attempt.agent)];
   return text === `${task}` || text === `#${task}` || texts.some((it) => it?.toLowerCase().includes(text));
 }

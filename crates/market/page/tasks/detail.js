@@ -13,7 +13,8 @@ const NAMED_TASKS = 8;
 export class Detail {
   constructor(store, signal) {
     Object.assign(this, { store, signal });
-    $('heading').onclick = ({ target }) => target.dataset.action && this.#act(target.dataset.action);
+    // The second click of a double click would hit the button that has replaced the first one.
+    $('heading').onclick = ({ target, detail: clicks }) => clicks < 2 && target.dataset.action && this.#act(target.dataset.action);
   }
 
   /** Shows this task, or none. It is read again unless it is done and the list has no news about it. */
@@ -21,6 +22,7 @@ export class Detail {
     const listed = this.store.get(number);
     if (number !== this.number) {
       [this.number, this.task] = [number, undefined];
+      this.isOutdated = undefined;
       $('outcome').replaceChildren();
       $('facts').replaceChildren();
       if (number !== undefined) patch($('heading'), heading(number, listed));
@@ -37,6 +39,7 @@ export class Detail {
     if (request !== this.request || number !== this.number) return;
     const isRefused = task instanceof Refusal;
     [this.task, this.listed] = [isRefused ? undefined : task, listed];
+    if (this.task && this.isOutdated?.(task)) $('outcome').replaceChildren();
     const hadFocus = $('detail').contains(document.activeElement);
     patch($('heading'), heading(number, this.task), this.task && actions(task));
     patch($('facts'), isRefused ? html('p', {}, `This task cannot be read: ${task.message}.`) : facts(task, this.store));
@@ -44,23 +47,29 @@ export class Detail {
   }
 
   async #act(action) {
-    const number = this.number;
+    const { number, task: before } = this;
     if (action === 'cancel' && !confirm(`Cancel task ${number}, its subtasks, and all tasks that depend on it?`)) return;
-    const [mood, headline, text] = await perform(action, number, this.signal).catch(explain);
+    const [mood, headline, text, isOutdated] = await perform(action, before, this.signal).catch(explain);
     this.signal.throwIfAborted();
+    this.isOutdated = number === this.number ? isOutdated : undefined;
     verdict($('outcome'), mood, headline, number === this.number ? text : `Task ${number}: ${text}`);
     if (this.number !== undefined) await this.#read();
   }
 }
 
-async function perform(action, number, signal) {
+/** Returns the message, and a function that tells from a later state of the task whether the message is outdated. */
+async function perform(action, before, signal) {
   if (action === 'cancel') {
-    await send('DELETE', `v1/tasks/${number}`, signal);
-    return ['quiet', 'Cancelled.', 'A retry brings the task back.'];
+    await send('DELETE', `v1/tasks/${before.task}`, signal);
+    return ['quiet', 'Cancelled.', 'A retry brings the task back.', (task) => task.state !== 'cancelled'];
   }
-  const { tasks } = await send('POST', `v1/tasks/${number}/retry`, signal);
-  return ['good', 'Retried.', tasks.length ? `${amount(tasks.length, 'task')} can run again.` : 'The task has no delay now.'];
+
+  const { tasks } = await send('POST', `v1/tasks/${before.task}/retry`, signal);
+  const text = tasks.length ? `${amount(tasks.length, 'task')} can run again.` : 'The task has no delay now.';
+  return ['good', 'Retried.', text, (task) => hasEnded(task) || endedAttempts(task) > endedAttempts(before)];
 }
+
+const endedAttempts = (task) => (task.history?.length ?? 0) + (task.history_omitted ?? 0);
 
 function explain(error) {
   if (!(error instanceof Refusal)) return ['warn', 'No answer.', 'The request may have arrived. Check the task’s state before you repeat it.'];

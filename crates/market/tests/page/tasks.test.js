@@ -257,6 +257,34 @@ test('retry and cancel change the list, and a cancellation asks first', async (c
   await sees('#facts', '#4 checkopen');
 });
 
+test('a double click only retries, and its message goes when the task fails again', async (context) => {
+  const server = await start(context);
+  await runGoal(server);
+  await open('tasks?task=4', server);
+  const dialogs = [];
+  const dismiss = (dialog) => dialogs.push(dialog.message()) && dialog.dismiss();
+  page.on('dialog', dismiss);
+  context.after(() => page.off('dialog', dismiss));
+
+  await click('Retry');
+  await button('Cancel task').hover();
+  await page.mouse.down({ clickCount: 2 });
+  await page.mouse.up({ clickCount: 2 });
+  await sees('#outcome', '2 tasks can run again');
+  assert.deepEqual(dialogs, []);
+
+  await (await server.take('bob'))('give-back', { failed: true, why: 'the disk is full' });
+  await sees('#attempts', 'the disk is full');
+  assert.equal(await page.locator('#outcome').textContent(), '');
+});
+
+test('the search finds the text of a failure', async (context) => {
+  const server = await start(context);
+  await runGoal(server);
+  await open('tasks?show=list&find=TEST+fails', server);
+  assert.deepEqual(await page.locator('#board a').allTextContents(), ['check']);
+});
+
 test('a token without the right is refused with the reason, and a manager’s token works', async (context) => {
   let agent, manager;
   const server = await start(context, (server) => {

@@ -4,13 +4,12 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::Path;
 
-use althing_table::MAX_BYTES;
+use althing_table::{Error, MAX_BYTES};
 
 use crate::error::CommandError;
 use crate::text::one_line;
 
-/// Reads a file, or standard input if the path is `-`. Stops one byte after the limit, so that the caller
-/// can tell that a file is too long.
+/// Reads a file, or standard input if the path is `-`. Refuses one that is longer than [`MAX_BYTES`].
 pub fn read(path: &Path) -> Result<Vec<u8>, CommandError> {
     let (mut text, most) = (Vec::new(), MAX_BYTES as u64 + 1);
     let all = if path == Path::new("-") {
@@ -18,7 +17,9 @@ pub fn read(path: &Path) -> Result<Vec<u8>, CommandError> {
     } else {
         File::open(path).and_then(|file| file.take(most).read_to_end(&mut text))
     };
-    all.map(|_| text).map_err(|error| file_error(path, error))
+    all.map_err(|error| file_error(path, error))?;
+
+    if text.len() > MAX_BYTES { Err(file_error(path, Error::TooLong)) } else { Ok(text) }
 }
 
 pub fn write_plot(path: &Path, svg: &str) -> Result<(), CommandError> {

@@ -95,10 +95,7 @@ impl Tokens {
 
     fn parse(&self, bytes: &[u8]) -> Result<Vec<Line>> {
         let file = self.file.display();
-        let text = match std::str::from_utf8(bytes) {
-            Ok(text) if !text.contains('\0') => text.into(),
-            _ => althing_table::text::decode(bytes).with_context(|| format!("cannot read {file}"))?,
-        };
+        let text = althing_table::text::decode(bytes).with_context(|| format!("cannot read {file}"))?;
         let describe = |number| {
             format!(
                 "line {number} of {file} is not a token: expected a hash, `agent` or `manager`, and a name"

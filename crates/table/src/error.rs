@@ -43,9 +43,7 @@ pub enum Error {
     TooManyRows { row: usize },
     #[error("row {row}: too many columns; the limit is {MAX_COLUMNS}")]
     TooManyColumns { row: usize },
-    #[error("this is {format}, not text; export it as CSV in UTF-8")]
-    Binary { format: &'static str },
-    #[error("line {line}: not valid {encoding}; save the file as UTF-8")]
+    #[error("line {line}: not valid {encoding}; save the file as UTF-8, or a workbook as CSV in UTF-8")]
     Encoding { line: usize, encoding: &'static str },
     #[error("row {row}: a quotation mark is opened but not closed")]
     OpenQuote { row: usize },

@@ -12,7 +12,7 @@
 //!
 //! | step | what it handles |
 //! |---|---|
-//! | [`text`] | UTF-8, UTF-16 and Windows-1252, byte order marks, line ends, the limit on size |
+//! | [`text`] | UTF-8, UTF-16 with a byte order mark, line ends |
 //! | [`Table::read`] | the separator, quotes, comments, Markdown; titles, the header and a row of units |
 //! | [`Table::numbers`] | decimal commas, thousands separators, units in cells; ranges, deviations and remarks |
 //! | [`measurements`] | which columns have the agents and the measured value, and what the value means |

@@ -49,7 +49,7 @@ impl Row {
             let indent = spaces.map(|space| if space == '\t' { 4 } else { 1 }).sum();
             indents.extend((indent > 1 && width < MAX_COLUMNS).then_some((width, indent)));
             let cell =
-                cell.trim_matches(|char: char| char.is_whitespace() || "\0\u{200b}\u{feff}".contains(char));
+                cell.trim_matches(|char: char| char.is_whitespace() || "\u{200b}\u{feff}".contains(char));
             width += 1;
             filled = if cell.is_empty() { filled } else { width };
             if width <= MAX_COLUMNS || (!cell.is_empty() && kept.len() <= MAX_COLUMNS) {

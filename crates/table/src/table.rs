@@ -3,7 +3,7 @@
 use crate::error::listed;
 use crate::header::Layout;
 use crate::separator::Separator;
-use crate::text::{decode_table, normalised, quoted, words};
+use crate::text::{decode, limited, normalised, quoted, words};
 use crate::{Error, MAX_ROWS, Note, Row, records};
 
 /// What a caller expects of a table. It helps to tell the header from the titles above it.
@@ -30,7 +30,6 @@ pub struct Table {
     rows: Vec<Row>,
     columns: usize,
     pub(crate) separator: u8,
-    encoding: Option<Note>,
     skipped: Vec<Row>,
 }
 
@@ -42,7 +41,7 @@ impl Table {
     /// [`Error`] if the input is not a table, has no data, exceeds a limit, or has a row with more fields
     /// than the header.
     pub fn read(bytes: &[u8], schema: &Schema) -> Result<Self, Error> {
-        let (text, encoding) = decode_table(bytes)?;
+        let text = decode(limited(bytes)?)?;
         let separator = Separator::of(&text, schema);
         let Layout { names, data, skipped } =
             Layout::new(records::read(&text, separator)?, separator, schema)?;
@@ -50,7 +49,7 @@ impl Table {
         if data.is_empty() && names.is_empty() && skipped.len() > 1 {
             return Err(Error::OneColumn);
         }
-        Self { separator: separator.byte(), encoding, skipped, ..Self::new(names, data)? }.checked()
+        Self { separator: separator.byte(), skipped, ..Self::new(names, data)? }.checked()
     }
 
     pub(crate) fn new(names: Vec<String>, rows: Vec<Row>) -> Result<Self, Error> {
@@ -60,7 +59,7 @@ impl Table {
             return Err(Error::TooManyRows { row: row.line() });
         }
         let columns = if names.is_empty() { first.width().min(crate::MAX_COLUMNS) } else { names.len() };
-        Ok(Self { names, rows, columns, separator: b',', encoding: None, skipped: Vec::new() })
+        Ok(Self { names, rows, columns, separator: b',', skipped: Vec::new() })
     }
 
     /// A field too many usually means that a separator within a field has shifted the ones after it.
@@ -172,8 +171,7 @@ impl Table {
         self.skipped.extend(self.rows.pop());
     }
 
-    /// Says which rows were left out, which columns other than the `used` ones there are, and whether the
-    /// encoding is a guess.
+    /// Says which rows were left out, and which columns other than the `used` ones there are.
     pub fn notes(&self, used: &[usize]) -> Vec<Note> {
         const SHOWN: usize = 5;
         let mut skipped: Vec<_> = self.skipped.iter().collect();
@@ -189,10 +187,6 @@ impl Table {
             (!unused.is_empty())
                 .then(|| format!("columns that were not used: {}", listed(&self.labels(&unused)))),
         ];
-        self.encoding
-            .iter()
-            .cloned()
-            .chain(notes.into_iter().flatten().map(|text| Note::new(text, None)))
-            .collect()
+        notes.into_iter().flatten().map(|text| Note::new(text, None)).collect()
     }
 }

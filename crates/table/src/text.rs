@@ -2,63 +2,31 @@
 
 use std::borrow::Cow;
 
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::UTF_8;
 use unicode_normalization::UnicodeNormalization;
 
-use crate::{Error, MAX_BYTES, Note};
+use crate::{Error, MAX_BYTES};
 
-/// How files begin that are often mistaken for a table in text.
-const SIGNATURES: [(&[u8], &str); 7] = [
-    (b"PK\x03\x04", "a workbook (.xlsx, .ods) or a ZIP archive"),
-    (b"\xd0\xcf\x11\xe0", "a workbook (.xls)"),
-    (b"\x1f\x8b", "a gzip archive"),
-    (b"PAR1\x15", "a Parquet file"),
-    (b"%PDF-", "a PDF document"),
-    (b"\xff\xfe\0\0", "UTF-32"),
-    (b"\0\0\xfe\xff", "UTF-32"),
-];
-
-/// Decodes UTF-8 or UTF-16, with or without a byte order mark. Every line end becomes `\n`.
+/// Decodes UTF-8, or UTF-16 with a byte order mark. Every line end becomes `\n`.
 ///
 /// # Errors
-/// [`Error`] if the input is longer than [`MAX_BYTES`], or is not text in one of these encodings.
+/// [`Error::Encoding`] if the input is not text in one of these encodings. Text has no null characters.
 pub fn decode(bytes: &[u8]) -> Result<String, Error> {
-    if bytes.len() > MAX_BYTES {
-        return Err(Error::TooLong);
-    }
-    if let Some((_, format)) = SIGNATURES.iter().find(|(start, _)| bytes.starts_with(start)) {
-        return Err(Error::Binary { format });
-    }
-    let (encoding, mark) = Encoding::for_bom(bytes).unwrap_or(match bytes {
-        [1..=255, 0, _, 0, ..] => (UTF_16LE, 0),
-        [0, 1..=255, 0, ..] => (UTF_16BE, 0),
-        _ => (UTF_8, 0),
-    });
-    let (text, is_malformed) = encoding.decode_without_bom_handling(&bytes[mark..]);
-    let text = with_plain_line_ends(&text);
-    if is_malformed {
-        let line = text.split('\u{fffd}').next().unwrap_or_default().matches('\n').count() + 1;
-        return Err(Error::Encoding { line, encoding: encoding.name() });
-    }
-    Ok(text)
-}
+    let (text, encoding, is_malformed) = UTF_8.decode(bytes);
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
 
-/// Like [`decode`], but falls back on Windows-1252, in which Excel saves CSV in western locales.
-pub(crate) fn decode_table(bytes: &[u8]) -> Result<(String, Option<Note>), Error> {
-    match decode(bytes) {
-        Err(Error::Encoding { .. }) if bytes.contains(&0) && Encoding::for_bom(bytes).is_none() => {
-            Err(Error::Binary { format: "binary data" })
+    let fault = text.find(|char| char == '\0' || (is_malformed && char == char::REPLACEMENT_CHARACTER));
+    match fault {
+        Some(at) => {
+            Err(Error::Encoding { line: text[..at].matches('\n').count() + 1, encoding: encoding.name() })
         }
-        Err(Error::Encoding { .. }) if Encoding::for_bom(bytes).is_none() => {
-            let text = with_plain_line_ends(&WINDOWS_1252.decode_without_bom_handling(bytes).0);
-            Ok((text, Some(Note::new("the file is not UTF-8, so it was read as Windows-1252", None))))
-        }
-        decoded => Ok((decoded?, None)),
+        None => Ok(text),
     }
 }
 
-fn with_plain_line_ends(text: &str) -> String {
-    text.replace("\r\n", "\n").replace('\r', "\n")
+/// Refuses input that is longer than [`MAX_BYTES`].
+pub(crate) fn limited(bytes: &[u8]) -> Result<&[u8], Error> {
+    if bytes.len() > MAX_BYTES { Err(Error::TooLong) } else { Ok(bytes) }
 }
 
 /// The form in which names are compared: Unicode's NFKC, with single spaces between words.

@@ -241,7 +241,7 @@ fn errors_are_one_line_and_name_the_row() {
         assert_eq!(refused(&fit(text.as_bytes(), &[])), format!("althing: -: {expected}"));
     }
     let said = refused(&fit(b"1,2\n2,\xff\n", &["--json"]));
-    assert_eq!(said, "althing: -: row 2: throughput must be a number, not `\u{ff}`");
+    assert!(said.starts_with("althing: -: line 2: not valid UTF-8; save the file as UTF-8"), "{said}");
     let said = refused(&althing(&["fit", "no/such\n.csv"], b""));
     assert_eq!(said, format!("althing: no/such\\n.csv: {}", missing("no/such\n.csv")));
     let said = refused(&fit(SYNTHETIC.as_bytes(), &["--plot", "no/such/folder.svg"]));

@@ -176,7 +176,7 @@ fn a_standard_task_graph_is_read() {
         (&b"1\n0 0 0\n1 5 1 3\n"[..], "line 3: task 1 has predecessor 3, but the last task is 2"),
         (b"0\n0 0 1 1\n1 0 1 0\n", "the dependencies form a cycle: 1 -> 0 -> 1"),
         (b"0\n0 0 0\n1 0 1 0\n", "tasks: at least one task must take some time"),
-        (b"0\n0 0 \xff\n", "line 2: not valid UTF-8; save the file as UTF-8"),
+        (b"0\n0 0 \xff\n", "line 2: not valid UTF-8; save the file as UTF-8, or a workbook as CSV in UTF-8"),
     ] {
         std::fs::write(&file, text).expect("written");
         let said = refused(&althing(&["plan", &path], b""));

@@ -6,7 +6,7 @@ mod numbers;
 use serde::de::DeserializeOwned;
 use serde_json::error::Category;
 
-use crate::text::{decode, one_line};
+use crate::text::{decode, limited, one_line};
 
 /// Why the input is refused.
 #[derive(Debug, thiserror::Error)]
@@ -29,9 +29,7 @@ pub enum JsonError {
 
 /// Whether a file is meant as JSON rather than as a table, even if a comment or a code fence comes first.
 pub fn is_json(bytes: &[u8]) -> bool {
-    // The characters that matter are ASCII, so UTF-16 only adds zeros between them.
-    let start = String::from_utf8_lossy(&bytes[..bytes.len().min(1 << 16)])
-        .replace(['\0', '\u{feff}', '\u{fffd}'], "");
+    let (start, ..) = encoding_rs::UTF_8.decode(&bytes[..bytes.len().min(1 << 16)]);
     let is_preamble =
         |line: &&str| line.is_empty() || ["#", "//", "```"].iter().any(|it| line.starts_with(it));
     let first = start.split(['\n', '\r']).map(str::trim).find(|line| !is_preamble(line)).unwrap_or_default();
@@ -50,7 +48,7 @@ pub fn is_json(bytes: &[u8]) -> bool {
 /// # Errors
 /// [`JsonError`] names the field, the cause and the position.
 pub fn read<T: DeserializeOwned>(bytes: &[u8], fields: &'static str) -> Result<T, JsonError> {
-    let text = numbers::with_plain_integers(&decode(bytes)?);
+    let text = numbers::with_plain_integers(&decode(limited(bytes)?)?);
     if text.trim().is_empty() {
         return Err(JsonError::Empty { fields });
     }

@@ -107,10 +107,15 @@ fn the_decimal_mark_is_proven_by_another_cell() {
 }
 
 #[test]
-fn windows_1252_is_read_with_a_note() {
-    let found = read(b"k;latency (\xb5s)\n1;2\n").expect("read");
-    assert_eq!(found.unit.as_deref(), Some("us"));
-    assert!(found.notes[0].text.contains("Windows-1252"));
+fn other_encodings_are_refused_with_the_line_and_the_remedy() {
+    let unmarked_utf16: Vec<_> = "k,ops\n1,2\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let windows_1252 = b"k;latency\r\n1;2 \xb5s\r\n".to_vec();
+    let workbook = b"PK\x03\x04\x14\x00".to_vec();
+
+    for (bytes, line) in [(unmarked_utf16, 1), (windows_1252, 2), (workbook, 1)] {
+        let said = read(bytes).expect_err("it is not UTF-8").to_string();
+        assert!(said.starts_with(&format!("line {line}: not valid UTF-8; save the file as UTF-8")), "{said}");
+    }
 }
 
 #[test]
@@ -142,7 +147,6 @@ fn refusals_name_the_row_and_the_cause() {
         ("command,mean,median\nmake,1,1\n", "has no parameter"),
         ("command,mean,median,parameter_j\nmake 1,1,1,1\nninja 1,2,2,1\n", "row 3: `make 1` and `ninja 1`"),
         ("// export\n{\"results\": []}", "JSON does not allow comments"),
-        ("PK\u{3}\u{4}...", "a workbook"),
     ] {
         let said = read(text).expect_err(text).to_string();
         assert!(said.contains(expected), "{text}: {said}");

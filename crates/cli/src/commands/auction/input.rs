@@ -35,7 +35,7 @@ pub fn read(text: &[u8], seed: u64) -> Result<Market, MarketError> {
 fn refusal(error: JsonError, text: &[u8]) -> MarketError {
     let is_other_format = match error {
         JsonError::Empty { .. } => false,
-        JsonError::Text(althing_table::Error::Binary { .. }) => true,
+        JsonError::Text(althing_table::Error::Encoding { .. }) => true,
         _ => !text.contains(&b'{') && serde_json::from_slice::<de::IgnoredAny>(text).is_err(),
     };
 
@@ -48,7 +48,7 @@ pub enum MarketError {
     #[error(transparent)]
     Json(JsonError),
     #[error(
-        "this is not JSON; `auction` reads no tables, only a JSON object with `agents` and `tasks`; \
+        "this is not JSON in UTF-8; `auction` reads no tables, only a JSON object with `agents` and `tasks`; \
          `althing auction --help` has an example"
     )]
     NotJson,

@@ -18,7 +18,7 @@ use std::io::{self, Read};
 use althing::contract_net::plan::{PlanError, in_order};
 use althing::contract_net::{Money, TaskId, Terms};
 use althing_table::json::is_json;
-use althing_table::text::quoted;
+use althing_table::text::{decode, quoted};
 use anyhow::{Context, Result, bail};
 
 use crate::http::BODY;
@@ -49,11 +49,7 @@ pub(super) fn read_text(file: &str) -> Result<String> {
         fs::read(file).map(|it| bytes = it)
     };
     read.with_context(|| format!("cannot read {name}"))?;
-    match std::str::from_utf8(&bytes) {
-        // This has no limit on the size.
-        Ok(text) if !text.contains('\0') => Ok(text.trim_start_matches('\u{feff}').into()),
-        _ => althing_table::text::decode(&bytes).with_context(|| format!("cannot read {name}")),
-    }
+    decode(&bytes).with_context(|| format!("cannot read {name}"))
 }
 
 /// Reads JSON or Markdown. The content decides which, because standard input has no name.

@@ -1,5 +1,6 @@
 //! Errors and warnings from reading a table.
 
+use crate::measurements::WORK;
 use crate::text::quoted;
 use crate::{MAX_BYTES, MAX_COLUMNS, MAX_ROWS};
 
@@ -100,6 +101,16 @@ pub enum Error {
          remove the column to pool them", quoted(.name), listed(.labels)
     )]
     SeveralSeries { name: String, labels: Vec<String> },
+    #[error(
+        "column {} grows with k, so it may be the amount of work (weak scaling); remove it if the job is fixed",
+        quoted(.name)
+    )]
+    GrowingWork { name: String },
+    #[error(
+        "column {} is per {divisor}, but k is in column {}; give the throughput of all agents together",
+        quoted(.name), quoted(.agents)
+    )]
+    PerAgent { name: String, divisor: String, agents: String },
 }
 
 impl Error {
@@ -108,6 +119,7 @@ impl Error {
         match self {
             Self::AmbiguousNumber { .. } => Some(Choice::DecimalMark),
             Self::AmbiguousMeaning { .. } => Some(Choice::Meaning),
+            Self::GrowingWork { .. } => Some(Choice::Column(WORK)),
             Self::UnknownColumn { role, .. }
             | Self::NoColumn { role, .. }
             | Self::AmbiguousColumn { role, .. }

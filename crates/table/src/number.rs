@@ -2,7 +2,7 @@
 
 use crate::informal::{self, Quantity};
 use crate::text::{is_among, normalised, quoted, words};
-use crate::{Choice, Error, Note, Table, unit};
+use crate::{Error, Note, Table, unit};
 
 /// The character before the decimals. The other of the two may separate thousands.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -30,7 +30,7 @@ pub struct Numbers {
     pub values: Vec<f64>,
     /// Their unit, if the header or the cells have one.
     pub unit: Option<String>,
-    /// Says how the numbers were read, if that is in doubt, or if cells have more than a number and a unit.
+    /// Says how the numbers were read, if cells have more than a number and a unit.
     pub note: Option<Note>,
 }
 
@@ -152,8 +152,8 @@ impl Table {
     /// Reads a column in which every row must have a number. `role` names it in messages.
     ///
     /// Unless `mark` is given, the decimal mark is the one that any cell of the column proves, or else any
-    /// cell of the `related` columns. Without proof, `1,234` is ambiguous. So is `1.234` among much larger
-    /// whole numbers, unless commas separate the fields.
+    /// cell of the `related` columns. Without proof, `1,234` is ambiguous. So is `1.234` between semicolons, or
+    /// among much larger whole numbers unless commas separate the fields.
     ///
     /// A range such as `3-5 s` is read as its middle. A deviation as in `80 ± 3` and a remark in brackets are ignored.
     ///
@@ -226,7 +226,9 @@ impl Table {
             let cells = related.iter().flat_map(|column| self.rows().iter().map(|row| row.cell(*column)));
             cells.filter_map(|cell| Reading::new(cell)?.mark()).next().map(|mark| (mark, String::new()))
         });
-        let note = if proven.is_some() { None } else { self.assume_point(cells())? };
+        if proven.is_none() {
+            self.assume_point(cells())?;
+        }
         let (mark, origin) = proven.unwrap_or((DecimalMark::Point, String::new()));
         let of_header = unit::time_unit_of(self.name(column));
         let of_all = || readings.iter().all(|it| !it.unit.is_empty()).then(|| readings.first()).flatten();
@@ -264,10 +266,8 @@ impl Table {
                 && unit::convert(1.0, &reading.unit, unit, Quantity::Measurement).is_none()
         };
         let working_time = readings.iter().any(is_working_time).then(|| unit::WORKING_TIME.to_owned());
-        let choice = note.as_ref().and_then(|note| note.choice);
-        let texts =
-            [example(true), example(false), working_time, note.map(|note| note.text)].into_iter().flatten();
-        let note = texts.reduce(|first, next| format!("{first}; {next}")).map(|text| Note::new(text, choice));
+        let texts = [example(true), example(false), working_time].into_iter().flatten();
+        let note = texts.reduce(|first, next| format!("{first}; {next}")).map(|text| Note::new(text, None));
         Ok(Numbers { values, unit: (!unit.is_empty()).then(|| unit.into()), note })
     }
 
@@ -275,7 +275,7 @@ impl Table {
     fn assume_point<'a>(
         &self,
         cells: impl Iterator<Item = ((usize, &'a str), &'a Reading)> + Clone,
-    ) -> Result<Option<Note>, Error> {
+    ) -> Result<(), Error> {
         let first =
             |mark| cells.clone().find(|(_, it)| it.ambiguous_mark() == Some(mark)).map(|(cell, _)| cell);
         let ambiguous = |(row, text): (usize, &str), mark: DecimalMark| {
@@ -285,17 +285,16 @@ impl Table {
             return ambiguous(cell, DecimalMark::Comma);
         }
         let Some(cell) = first(DecimalMark::Point).filter(|_| self.separator != b',') else {
-            return Ok(None);
+            return Ok(());
         };
         let largest = |has_mark| {
             let some = cells.clone().filter(|(_, it)| it.ambiguous_mark().is_some() == has_mark);
             some.filter_map(|(_, it)| it.with_point).fold(0.0, f64::max)
         };
-        if largest(false) > 5.0 * largest(true) {
+        // Spreadsheets separate fields by semicolons where the decimal mark is a comma.
+        if self.separator == b';' || largest(false) > 5.0 * largest(true) {
             return ambiguous(cell, DecimalMark::Point);
         }
-        // Spreadsheets separate fields by semicolons where the decimal mark is a comma.
-        let text = format!("the point in {} was read as a decimal point", quoted(cell.1));
-        Ok((self.separator == b';').then(|| Note::new(text, Some(Choice::DecimalMark))))
+        Ok(())
     }
 }

@@ -116,12 +116,12 @@ fn k_may_be_any_real_number_and_1_need_not_be_among_them() {
 }
 
 #[test]
-fn weak_scaling_gets_a_warning_and_its_work_can_be_fitted() {
+fn weak_scaling_is_refused_until_its_work_is_named() {
     let table = b"ranks,cells,elapsed_s\n1,500,20\n2,1000,20.4\n4,2000,21.2\n8,4000,22.8\n";
-    let warnings = fitted(&fit(table, &["--json"]))["warnings"].to_string();
-    assert!(warnings.contains("`cells` grows with k") && warnings.contains("--work-column"), "{warnings}");
-    assert!(warnings.contains("may be too narrow, because they assume that sigma"), "{warnings}");
+    let said = refused(&fit(table, &[]));
+    assert!(said.contains("`cells` grows with k") && said.contains("--work-column"), "{said}");
     let found = fitted(&fit(table, &["--json", "--work-column", "cells"]));
+    assert!(found["warnings"].to_string().contains("too narrow, because they assume that kappa"), "{found}");
     assert_near(number(&found["lambda"], "value"), 25.0, 1e-6);
     assert_near(number(&found["sigma"], "value"), 0.02, 1e-6);
     let text = printed(&fit(table, &["--work-column", "cells"]));
@@ -309,6 +309,7 @@ fn an_ambiguous_table_is_refused_with_the_flag_that_settles_it() {
     let thousands = rows.replace('\n', ",000\n");
     for (table, cause, flags) in [
         (format!("users;seconds\n{rows}"), "the latency of one request, or the run time", ["--as", "time"]),
+        (rows.to_owned(), "its values fall with k as run times do", ["--as", "time"]),
         (format!("workers;result\n{rows}"), "its name does not say what was measured", ["--as", "time"]),
         (format!("threads;ms\n{thousands}"), "row 2: `100,000` is ambiguous", ["--decimal", "point"]),
         (
@@ -317,7 +318,7 @@ fn an_ambiguous_table_is_refused_with_the_flag_that_settles_it() {
             ["--value-column", "warm"],
         ),
         (
-            format!("a;seconds;b\n{}", rows.replace('\n', ";7\n")),
+            format!("a;seconds;b\n{}", rows.replace('\n', ";7\n").replacen(";7", ";3", 1)),
             "which column has the number of agents",
             ["--k-column", "1"],
         ),
@@ -326,8 +327,6 @@ fn an_ambiguous_table_is_refused_with_the_flag_that_settles_it() {
         assert!(said.contains(cause) && said.contains(flags[0]), "{said}");
         assert_eq!(peak(&table, &flags), "17.14");
     }
-    let warnings = fitted(&fit(rows.as_bytes(), &["--json"]))["warnings"].to_string();
-    assert!(warnings.contains("falls with k as run times do; choose with --as"), "{warnings}");
 }
 
 #[test]

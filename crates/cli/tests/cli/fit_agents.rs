@@ -76,17 +76,11 @@ fn the_refusal_says_that_the_column_may_be_missing_and_the_flag_overrides_it() {
 }
 
 #[test]
-fn a_column_that_was_merely_left_over_gets_a_warning() {
-    let allocations: Column = ("allocations", repeats);
-    let has_warning = |columns: &[Column], flags: &[&str]| {
-        let text = printed(&althing(&[&["fit", "-"], flags].concat(), &table(columns)));
-        text.contains("as the number of agents, but its name does not say so; choose with --k-column")
-    };
-
-    assert!(has_warning(&[LABEL, allocations, TIME], &[]));
-    assert!(!has_warning(&[LABEL, allocations, TIME], &["--k-column", "allocations"]));
-    assert!(!has_warning(&[LABEL, THREADS, TIME], &[]));
-    assert!(!has_warning(&[("width", THREADS.1), TIME], &[]));
+fn an_unknown_column_beside_a_label_is_refused() {
+    let table = table(&[LABEL, ("allocations", repeats), TIME]);
+    let said = refused(&althing(&["fit", "-"], &table));
+    assert!(said.contains(MISSING), "{said}");
+    printed(&althing(&["fit", "-", "--k-column", "allocations"], &table));
 }
 
 #[test]

@@ -5,7 +5,7 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value;
 
-use crate::command::{althing, lines, number, printed, refused};
+use crate::command::{althing, lines, number, printed};
 
 /// The rows are separated by spaces.
 fn table(header: &str, rows: &str) -> Vec<u8> {
@@ -41,11 +41,11 @@ fn the_first_line_has_the_best_team_or_says_that_there_is_no_peak() {
 }
 
 #[test]
-fn a_doubt_about_the_table_directly_follows_the_answer() {
-    let text = text(&table("ranks,cells,elapsed", "1,500,20 2,1000,20.5 4,2000,21.2 8,4000,22.8"));
+fn a_row_that_was_left_out_is_named_directly_below_the_answer() {
+    let text = text(&table("threads,seconds", "serial,99 1,100 2,53 4,29 8,18"));
     let second = text.lines().nth(1).expect("a second line");
-    assert!(second.starts_with("warning: column `cells` grows with k"), "{text}");
-    assert_eq!(text.matches("grows with k").count(), 1, "{text}");
+    assert!(second.starts_with("warning: rows without a number of agents"), "{text}");
+    assert_eq!(text.matches("rows without").count(), 1, "{text}");
 }
 
 /// Peaks just below a half are the hard case: at 2.47, three agents beat two.
@@ -129,8 +129,7 @@ fn the_load_of_the_processor_is_not_the_team() {
 #[test]
 fn times_are_not_the_team() {
     let table = table("setup,time (s),ops/s", "n=1,90,11 n=2,50,20 n=4,30,33 n=8,20,50");
-    let said = refused(&althing(&["fit", "-"], &table));
-    assert!(said.contains("--k-column"), "{said}");
+    assert_eq!(json(&table)["columns"]["k"], "setup");
 }
 
 #[test]

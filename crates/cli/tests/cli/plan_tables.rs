@@ -161,7 +161,7 @@ fn control_and_direction_characters_reach_neither_json_nor_charts() {
     let planned = plan(&tasks.to_string(), &["--gantt", &gantt]);
     assert_eq!(lines(&planned, "problem")[0]["critical_path"][0], NAME);
     let data = format!("k,{NAME}\n1,10\n2,19\n4,30\n8,40\n16,41\n");
-    let fitted = althing(&["fit", "-", "--json", "--plot", &plot], data.as_bytes());
+    let fitted = althing(&["fit", "-", "--json", "--as", "throughput", "--plot", &plot], data.as_bytes());
     let charts = [gantt, plot].map(|it| std::fs::read_to_string(it).expect("a chart"));
     for text in [printed(&planned), printed(&fitted)].into_iter().chain(charts) {
         assert!(!text.contains(|it: char| NAME.contains(it) && !it.is_alphabetic()), "{text:?}");

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::columns::varies;
 use crate::json::{self, JsonError};
 use crate::records::{Kind, Row};
-use crate::text::words;
+use crate::text::{is_among, words};
 use crate::{Error, MAX_COLUMNS, Note, Table};
 
 /// The columns of the CSV export with times in seconds. The JSON export has the same fields.
@@ -87,6 +88,11 @@ pub(super) fn is_export(table: &Table) -> bool {
     has("mean") && ((has("command") && has("median")) || parameters(table).next().is_some())
 }
 
+/// Whether a column of the export has results.
+pub(super) fn is_statistic(name: &str) -> bool {
+    TIMES.contains(&name) || is_among(name, "stddev user system")
+}
+
 fn parameters(table: &Table) -> impl Iterator<Item = usize> {
     table
         .columns()
@@ -96,9 +102,7 @@ fn parameters(table: &Table) -> impl Iterator<Item = usize> {
 
 /// Refuses a scan over several parameters. Their commands may look the same, if they were given a name.
 pub(super) fn check_parameters(table: &Table) -> Result<(), Error> {
-    let varies =
-        |column: &usize| table.rows().windows(2).any(|pair| pair[0].cell(*column) != pair[1].cell(*column));
-    let varied: Vec<_> = parameters(table).filter(varies).collect();
+    let varied: Vec<_> = parameters(table).filter(|column| varies(table, *column)).collect();
     if varied.len() > 1 { Err(Error::SeveralParameters { columns: table.labels(&varied) }) } else { Ok(()) }
 }
 

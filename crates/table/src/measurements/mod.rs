@@ -3,10 +3,10 @@
 //! The names in the header decide which columns are read, and as what. Without a header, the first column
 //! is `k` and the second a throughput. The CSV and JSON exports of hyperfine are read as run times.
 
+mod agents;
 mod columns;
 mod hyperfine;
 mod names;
-mod results;
 mod series;
 mod work;
 
@@ -14,11 +14,11 @@ use crate::error::listed;
 use crate::informal::{Quantity, plain_count};
 use crate::number::is_number;
 use crate::text::{is_among, quoted, words};
-use crate::{Choice, DecimalMark, Error, Note, Row, Schema, Table, json, unit};
+use crate::{DecimalMark, Error, Note, Row, Schema, Table, json, unit};
 use columns::Columns;
 use names::Kind;
 
-/// The role of the column with the number of agents, in [`Choice::Column`] and in messages.
+/// The role of the column with the number of agents, in [`Choice::Column`](crate::Choice::Column) and in messages.
 pub const AGENTS: &str = "number of agents";
 /// The role of the column with the measured value.
 pub const VALUE: &str = "measured value";
@@ -88,7 +88,7 @@ pub struct Measurements {
     pub unit: Option<String>,
     /// What was left out or assumed.
     pub notes: Vec<Note>,
-    /// Reasons to doubt the columns or the meaning, runs that were left out, series that were pooled, and work that grows.
+    /// Runs that were left out, series that were pooled, and work that is not proportional to `k`.
     pub warnings: Vec<Note>,
 }
 
@@ -107,33 +107,17 @@ impl Measurements {
         if hyperfine::is_export(&table) {
             hyperfine::check_parameters(&table)?;
         }
-        let by_name = Columns::choose(&table, options, &[]);
-        let is_value_in_doubt = match &by_name {
-            Ok(chosen) => !columns::varies(&table, chosen.value.0),
-            Err(error) => error.choice() == Some(Choice::Column(VALUE)),
-        };
-        let settings = if is_value_in_doubt { columns::settings(&table, options) } else { Vec::new() };
-        if settings.is_empty() {
-            return Self::from_columns(table, by_name?, options, failures);
-        }
-        let varying = Columns::choose(&table, options, &settings);
-        varying.and_then(|chosen| Self::from_columns(table.clone(), chosen, options, None)).or_else(|error| {
-            // The constant may be the measurement after all, so a fault in another column does not refuse the table.
-            let Ok(by_name) = by_name else { return Err(error) };
-            let name = quoted(&table.label(by_name.value.0));
-            let text = format!("column {name} never changes, but no other could be read instead: {error}");
-            Self::from_columns(table, by_name, options, Some(Note::new(text, error.choice())))
-        })
+        let chosen = Columns::choose(&table, options)?;
+        Self::from_columns(table, chosen, options, failures)
     }
 
-    /// `caveat` is a warning that the caller has found.
+    /// `failures` is the warning about hyperfine's failed runs.
     fn from_columns(
         mut table: Table,
         chosen: Columns,
         options: &Options,
-        caveat: Option<Note>,
+        failures: Option<Note>,
     ) -> Result<Self, Error> {
-        let guess = chosen.guess_warning(&table, options);
         let Columns { agents: (agents, agents_kind), value: (value, kind), work } = chosen;
         let is_hyperfine = hyperfine::is_export(&table);
         if is_hyperfine {
@@ -151,7 +135,7 @@ impl Measurements {
             (None, _) => "throughput",
         };
         let values = table.numbers((value, role), &related_columns(&table, agents), options.decimal_mark)?;
-        let pairs: Vec<_> = ks.values.iter().copied().zip(values.values).collect();
+        let mut pairs: Vec<_> = ks.values.iter().copied().zip(values.values).collect();
         // The other columns of hyperfine are statistics, and its commands have been checked.
         let pooled = if is_hyperfine { Vec::new() } else { series::check(&table, &used, &pairs)? };
         // If the name says nothing, the unit in the cells may.
@@ -161,15 +145,16 @@ impl Measurements {
         let is_time = chosen.map_or(matches!(kind, Kind::Value(Meaning::Time) | Kind::SomeTime), |chosen| {
             chosen == Meaning::Time
         });
-        let growth = (is_time && work.is_none() && !is_hyperfine)
-            .then(|| work::warning(&table, &used, &ks.values, options.decimal_mark))
-            .flatten();
-        let (meaning, warning) = match chosen {
-            Some(meaning) => (meaning, None),
-            // Larger jobs explain why the times rise with k.
-            None if growth.is_some() && agents_kind != Kind::Clients => (Meaning::Time, None),
-            None => meaning(&table, (value, kind), agents_kind, &pairs)?,
+        if is_time && work.is_none() && !is_hyperfine {
+            work::check_fixed(&table, &used, &pairs, options.decimal_mark)?;
+        }
+        let meaning = chosen.map_or_else(|| meaning(&table, (value, kind), agents_kind, &pairs), Ok)?;
+        let summed = if meaning == Meaning::Throughput {
+            sum_agents(&table, agents, value, &mut pairs)?
+        } else {
+            None
         };
+
         let lines: Vec<_> = table.rows().iter().map(Row::line).collect();
         let points = pairs.iter().zip(&lines).map(|(pair, row)| as_throughput(*pair, meaning, *row));
         let mut read = Self {
@@ -180,12 +165,12 @@ impl Measurements {
             work_column: work.map(|column| table.label(column)),
             meaning,
             unit: values.unit.or_else(|| is_hyperfine.then(|| "s".into())),
-            notes: table.notes(&used).into_iter().chain(ks.note).chain(suffix).chain(values.note).collect(),
-            warnings: [guess, warning, caveat, uncounted, growth]
+            notes: table
+                .notes(&used)
                 .into_iter()
-                .flatten()
-                .chain(pooled)
+                .chain([ks.note, suffix, values.note, summed].into_iter().flatten())
                 .collect(),
+            warnings: [failures, uncounted].into_iter().flatten().chain(pooled).collect(),
         };
         if let Some(column) = work {
             read.count_work(&table, column, options.decimal_mark)?;
@@ -288,32 +273,25 @@ fn check_commas(table: &Table, column: usize) -> Result<(), Error> {
     }
 }
 
-/// What the values mean according to the names, with a warning if that is in doubt.
+/// What the values mean according to the names.
 fn meaning(
     table: &Table,
     (column, kind): (usize, Kind),
     agents: Kind,
     pairs: &[(f64, f64)],
-) -> Result<(Meaning, Option<Note>), Error> {
+) -> Result<Meaning, Error> {
     let name = table.label(column);
     let ambiguous = |cause| Err(Error::AmbiguousMeaning { name: name.clone(), cause });
-    let warning =
-        |text: &str| Some(Note::new(format!("column {} {text}", quoted(&name)), Some(Choice::Meaning)));
     let first = pairs.iter().copied().min_by(|one, other| one.0.total_cmp(&other.0)).unwrap_or_default();
     let later = || pairs.iter().filter(|(k, _)| *k > first.0).map(|(_, value)| *value);
     let has_later = later().next().is_some();
     let (falls, rises) =
         (has_later && later().all(|it| it < first.1), has_later && later().all(|it| it > first.1));
+    // Beside a time that varies, a count such as `items` may be the size of the job.
+    let is_result = |other| columns::has_results(table, other) && columns::varies(table, other);
     match kind {
-        Kind::Value(Meaning::Throughput) if names::is_per_agent(&name) => {
-            let text = format!(
-                "column {} is per agent, but was read as the throughput of all; multiply it by k",
-                quoted(&name)
-            );
-            Ok((Meaning::Throughput, Some(Note::new(text, None))))
-        }
-        Kind::Value(meaning) => Ok((meaning, None)),
-        Kind::SpeedUp => Ok((Meaning::Throughput, None)),
+        Kind::Value(meaning) => Ok(meaning),
+        Kind::SpeedUp => Ok(Meaning::Throughput),
         Kind::TimePerItem => {
             ambiguous("a time per item may be a latency, or a run time divided by the items")
         }
@@ -323,20 +301,33 @@ fn meaning(
         Kind::SomeTime if rises => {
             ambiguous("the times rise with k, so they may be latencies rather than run times")
         }
-        Kind::SomeTime => Ok((Meaning::Time, None)),
-        _ if names::is_symbol_of_throughput(&name) => Ok((Meaning::Throughput, None)),
-        _ if table.has_header() && falls => {
-            ambiguous("its name does not say what was measured, and its values fall with k as run times do")
+        Kind::SomeTime => Ok(Meaning::Time),
+        _ if names::implies_throughput(&name) && !table.columns().into_iter().any(is_result) => {
+            Ok(Meaning::Throughput)
         }
-        _ if table.has_header() => Ok((
-            Meaning::Throughput,
-            warning("was read as throughput, but its name does not say what was measured"),
-        )),
-        _ if falls => {
-            Ok((Meaning::Throughput, warning("was read as throughput, but falls with k as run times do")))
-        }
-        _ => Ok((Meaning::Throughput, None)),
+        _ if table.has_header() => ambiguous("its name does not say what was measured"),
+        _ if falls => ambiguous("it has no name, and its values fall with k as run times do"),
+        _ => Ok(Meaning::Throughput),
     }
+}
+
+/// Multiplies a throughput such as `ops/s per thread` by k, if k counts those threads.
+fn sum_agents(
+    table: &Table,
+    agents: usize,
+    value: usize,
+    pairs: &mut [(f64, f64)],
+) -> Result<Option<Note>, Error> {
+    let name = table.label(value);
+    let Some(divisor) = names::divisor(&name) else { return Ok(None) };
+    if !names::has_noun(table.name(agents), &divisor) {
+        return Err(Error::PerAgent { name, divisor, agents: table.label(agents) });
+    }
+
+    for (k, throughput) in pairs {
+        *throughput *= *k;
+    }
+    Ok(Some(Note::new(format!("column {} is per {divisor}, so it was multiplied by k", quoted(&name)), None)))
 }
 
 fn as_throughput((k, value): (f64, f64), meaning: Meaning, row: usize) -> Result<(f64, f64), Error> {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::names::Kind;
+use super::names::{Kind, names_result};
 use crate::error::listed;
 use crate::number::is_quantity;
 use crate::text::{is_among, quoted, words};
 use crate::{Error, Note, Table};
 
 /// Names of columns that count the repetitions of one measurement.
-pub(super) const REPETITIONS: &str = "run trial rep repeat repetition replicate iteration iter i seed sample round attempt try \
+const REPETITIONS: &str = "run trial rep repeat repetition replicate iteration iter i seed sample round attempt try \
     pass measurement no nr # lauf durchlauf versuch messung wiederholung";
 /// Noise may explain that two series differ by these factors: on average, and at one k.
 const MEAN_NOISE: f64 = 1.1;
@@ -75,8 +75,7 @@ fn widest_gap(series: &BTreeMap<&str, Series>) -> Option<Gap> {
 
 /// Whether a column has further results, whose values recur by chance. Each value of a setting occurs with several k.
 fn is_measured(name: &str, series: &BTreeMap<&str, Series>) -> bool {
-    let may_be_setting =
-        matches!(Kind::of(name), Kind::Workers | Kind::Clients | Kind::Count | Kind::Unknown);
+    let may_be_setting = !names_result(name) && Kind::of(name) != Kind::SideNote;
     series.keys().all(|label| label.is_empty() || is_quantity(label))
         && (!may_be_setting || series.values().any(|points| points.len() == 1))
 }

@@ -1,11 +1,12 @@
 //! Finds the column with the amount of work in a test of weak scaling, where the job grows with the team.
 
-use super::names::Kind;
+use super::columns::has_results;
+use super::names::{Kind, counts_repeats};
 use super::{Meaning, Measurements, WORK};
 use crate::text::{is_among, quoted, words};
-use crate::{Choice, DecimalMark, Error, Note, Table};
+use crate::{DecimalMark, Error, Note, Table};
 
-/// Names that suggest an amount of work. Such a column gets the warning if it grows with k, and any other only if it is
+/// Names that suggest an amount of work. A table is refused if such a column grows with k, or if any other is
 /// proportional to k.
 const AMOUNTS: &str = "size problem work workload n cells elements items rows points particles atoms records files \
     tasks jobs documents samples unknowns dofs input scale";
@@ -13,6 +14,8 @@ const AMOUNTS: &str = "size problem work workload n cells elements items rows po
 const RESOURCES: &str = "memory mem ram rss cost price usage utilization ideal linear expected theoretical";
 /// A column is proportional to k if its largest value per agent is at most this many times its smallest.
 const MAX_SPREAD: f64 = 1.1;
+/// If the work is proportional to k, no team is this many times as fast as the smallest.
+const MAX_WEAK_SPEEDUP: f64 = 2.0;
 /// Two values may grow together by chance.
 const MIN_TEAM_SIZES: usize = 3;
 
@@ -45,30 +48,42 @@ impl Measurements {
     }
 }
 
-/// Warns of weak scaling if an unused column grows with the number of agents. `ks` has that number for each row.
-pub(super) fn warning(table: &Table, used: &[usize], ks: &[f64], mark: Option<DecimalMark>) -> Option<Note> {
+/// Refuses what may be weak scaling: an unused column grows with k. `times` has each row's k and run time.
+pub(super) fn check_fixed(
+    table: &Table,
+    used: &[usize],
+    times: &[(f64, f64)],
+    mark: Option<DecimalMark>,
+) -> Result<(), Error> {
+    let (_, first) = times.iter().copied().min_by(|one, other| one.0.total_cmp(&other.0)).unwrap_or_default();
+    let speeds_up = times.iter().any(|(_, time)| MAX_WEAK_SPEEDUP * time < first);
+
     let grows = |column: &usize| {
         let name = table.name(*column);
         let has = |list| words(name).iter().any(|word| is_among(word, list));
-        if used.contains(column) || has(RESOURCES) || !matches!(Kind::of(name), Kind::Count | Kind::Unknown) {
+        let may_be_work =
+            matches!(Kind::of(name), Kind::Count | Kind::Unknown) && !has_results(table, *column);
+        if used.contains(column) || has(RESOURCES) || !may_be_work {
             return false;
         }
         // If a comma is ambiguous, either reading shows the growth.
         let read = |mark| table.numbers((*column, WORK), &[], mark);
         let Ok(amounts) = read(mark).or_else(|_| read(Some(DecimalMark::Point))) else { return false };
-        let mut rows: Vec<_> = ks.iter().copied().zip(amounts.values).collect();
+        let mut rows: Vec<_> = times.iter().map(|(k, _)| *k).zip(amounts.values).collect();
         rows.sort_by(|one, other| one.0.total_cmp(&other.0));
         rows.dedup();
         rows.len() >= MIN_TEAM_SIZES
             && rows.is_sorted_by(|one, next| one.0 < next.0 && one.1 < next.1)
-            && (is_proportional(rows.iter().copied()) || has(AMOUNTS))
+            && if is_proportional(rows.iter().copied()) {
+                !speeds_up
+            } else {
+                has(AMOUNTS) && !counts_repeats(name)
+            }
     };
-    let text = format!(
-        "column {} grows with k. If it is the amount of work, this is weak scaling, and the fit \
-         needs the work per unit of time",
-        quoted(&table.label(table.columns().into_iter().find(grows)?))
-    );
-    Some(Note::new(text, Some(Choice::Column(WORK))))
+    match table.columns().into_iter().find(grows) {
+        Some(column) => Err(Error::GrowingWork { name: table.label(column) }),
+        None => Ok(()),
+    }
 }
 
 /// Each row is a number of agents and an amount.

@@ -189,9 +189,10 @@ fn ordinary_names_of_agents_are_read() {
 #[test]
 fn the_refusal_offers_the_choice_of_a_column_which_overrides_it() {
     for (text, name) in [
-        ("setup,time (s),ops/s\nworkers=1,90,11\nworkers=2,50,20\n", "time (s)"),
-        ("setup,t,ops/s\nworkers=1,90,11\nworkers=2,50,20\n", "t"),
+        ("setup,time (s),ops/s\nsort/1,90,11\nsort/2,50,20\n", "time (s)"),
+        ("setup,t,ops/s\nsort/1,90,11\nsort/2,50,20\n", "t"),
         ("user(s),real\n90.5,91\n92.5,50\n", "user(s)"),
+        ("memory,seconds,speedup\n210,90,1\n260,50,1.8\n", "memory"),
         ("rate,throughput\n100,99\n200,180\n", "rate"),
         ("load,throughput\n25%,99\n50%,180\n", "load"),
         ("cpu_load,seconds\n99,90\n180,50\n", "cpu_load"),
@@ -207,13 +208,46 @@ fn the_refusal_offers_the_choice_of_a_column_which_overrides_it() {
 }
 
 #[test]
-fn a_processor_without_a_unit_has_the_agents_only_if_its_numbers_could_be_no_load() {
+fn the_only_column_that_can_have_the_agents_needs_no_known_name() {
+    for (text, name) in [
+        ("Hilos,seconds\n1,90\n2,50\n", "Hilos"),
+        ("Hilos,seconds,loss\n1,90,0.4\n2,50,0.3\n", "Hilos"),
+        ("seconds,Hilos\n90,1\n50,2\n", "Hilos"),
+        ("run,Hilos,host,seconds,speedup\n1,1,a,90,1\n2,2,a,50,1.8\n", "Hilos"),
+        ("setup,time (s),ops/s\nworkers=1,90,11\nworkers=2,50,20\n", "setup"),
+    ] {
+        assert_eq!(read(text).map(|read| (sizes(&read), read.agents_column)), Ok((vec![1, 2], name.into())));
+    }
+}
+
+#[test]
+fn a_name_that_only_mentions_agents_does_not_have_them() {
     let agents = |text| read(text).map(|read| read.agents_column);
-    assert_eq!(agents("size,cpu,seconds\n10,1,90\n20,2,55\n"), Ok("cpu".into()));
+    assert_eq!(agents("jobs,worker_rss,seconds\n1,99,90\n2,180,50\n"), Ok("jobs".into()));
+    assert_eq!(agents("memory,Spark executors,seconds\n8,1,90\n9,2,50\n"), Ok("Spark executors".into()));
+    assert_eq!(agents("jobs,real,user\n1,90,89.5\n2,50,93.1\n"), Ok("jobs".into()));
     assert_eq!(agents("threads,cpu,seconds\n1,99,90\n2,180,50\n"), Ok("threads".into()));
 
     let undecided = agents("jobs,cpu,seconds\n1,99,90\n2,180,50\n");
     assert!(matches!(undecided, Err(Error::AmbiguousColumn { role: AGENTS, .. })), "{undecided:?}");
+}
+
+/// The law: whatever two settings are called, and whichever column the user names, one of them never passes for the team.
+#[test]
+fn a_scan_over_two_kinds_of_agents_is_refused() {
+    let rows = "1,1,100\n1,2,55\n2,1,56\n2,2,33\n4,1,32\n4,2,21\n";
+    for second in
+        ["Threads (t)", "threads", "OMP_NUM_THREADS", "jobs", "Hilos", "worker(s)", "t", "real cores"]
+    {
+        for (agents, value) in [(None, None), (None, Some("3")), (Some("1"), Some("3"))] {
+            let mut options = Options::default();
+            options.agents = agents.map(Into::into);
+            options.value = value.map(Into::into);
+
+            let read = Measurements::read(format!("Ranks (r),{second},seconds\n{rows}").as_bytes(), &options);
+            assert!(read.is_err(), "{second}, {options:?}: {read:?}");
+        }
+    }
 }
 
 #[test]

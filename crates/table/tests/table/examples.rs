@@ -1,7 +1,7 @@
 //! Tables as particular programs write them, and tables that must be refused.
 
 use althing_table::measurements::Meaning::{Latency, Throughput, Time};
-use althing_table::measurements::{Measurements, Options};
+use althing_table::measurements::{Measurements, Options, VALUE};
 use althing_table::{Choice, Error, MAX_BYTES};
 
 use crate::read;
@@ -40,6 +40,10 @@ fn the_header_says_what_was_measured() {
         ("numThreads,opsPerSecond", Throughput),
         ("worker(s),speedup", Throughput),
         ("size,TPS", Throughput),
+        ("worker(s),ops/s", Throughput),
+        ("People,Story points", Throughput),
+        ("Developers,Features per month", Throughput),
+        ("p,T(p)", Time),
         ("procs,Time(s)", Time),
         ("j,time (min)", Time),
         ("users,runtime_ms", Time),
@@ -53,7 +57,25 @@ fn the_header_says_what_was_measured() {
     let chosen = |text| read(text).expect("read").value_column;
     assert_eq!(chosen("users,latency,errors/s,req/s\n1,2,3,4\n"), "req/s");
     assert_eq!(chosen("users,p99 latency,mean latency,latency stddev\n1,2,3,4\n"), "mean latency");
-    assert_eq!(read("n,score\n1,2\n2,3\n").expect("read").warnings[0].choice, Some(Choice::Meaning));
+}
+
+#[test]
+fn a_name_that_says_nothing_is_refused_however_its_values_move() {
+    for name in ["score", "ttfb", "result", "Tiempo"] {
+        for rows in ["1,2\n2,3\n", "1,3\n2,2\n", "1,2\n2,3\n4,1\n"] {
+            let choice = read(format!("users,{name}\n{rows}")).map_err(|error| error.choice());
+            assert_eq!(choice, Err(Some(Choice::Meaning)), "{name}: {rows}");
+        }
+    }
+}
+
+#[test]
+fn a_throughput_per_agent_is_multiplied_by_those_agents() {
+    for header in ["threads,ops/s per thread", "n_threads,ops/s/thread", "Processes,Per-process throughput"] {
+        let points = read(format!("{header}\n1,8\n2,7\n")).map(|read| read.points);
+        assert_eq!(points, Ok(vec![(1.0, 8.0), (2.0, 14.0)]), "{header}");
+    }
+    assert!(matches!(read("threads,ops/s per node\n1,8\n2,7\n"), Err(Error::PerAgent { .. })));
 }
 
 #[test]
@@ -74,10 +96,13 @@ fn a_constant_column_does_not_change_what_is_measured() {
 
 #[test]
 fn a_constant_is_the_measurement_if_no_other_column_can_be() {
-    for (others, warnings) in [("run,errors", 0), ("reads,writes", 1), ("score,stddev", 1)] {
-        let found = read(format!("threads,seconds,{others}\n1,30,2,5\n2,30,1,6\n")).expect("read");
-        assert_eq!((found.value_column.as_str(), found.warnings.len()), ("seconds", warnings), "{found:?}");
-    }
+    let value = |others| {
+        read(format!("threads,seconds,{others}\n1,30,2,5\n2,30,1,6\n")).map(|read| read.value_column)
+    };
+    assert_eq!(value("run,errors"), Ok("seconds".into()));
+    assert_eq!(value("reads,writes").map_err(|error| error.choice()), Err(Some(Choice::Column(VALUE))));
+    assert_eq!(value("score,stddev").map_err(|error| error.choice()), Err(Some(Choice::Meaning)));
+
     let choices: [fn(&mut Options); 3] = [
         |options| options.value = Some("seconds".into()),
         |options| options.work = Some("ops".into()),
@@ -102,8 +127,7 @@ fn the_decimal_mark_is_proven_by_another_cell() {
     assert_eq!(values("1;1,234\n2;0,567\n"), Ok(vec![1.234, 0.567]));
     assert_eq!(values("1,5;1.234\n2;12\n"), Ok(vec![1234.0, 12.0]));
     assert_eq!(values("1;12,34,567\n"), Ok(vec![1_234_567.0]));
-    let assumed = read("k;ops\n1;1\n2;1.887\n").expect("read");
-    assert_eq!((assumed.points[1].1, assumed.notes[0].choice), (1.887, Some(Choice::DecimalMark)));
+    assert_eq!(values("1;1\n2;1.887\n").map_err(|error| error.choice()), Err(Some(Choice::DecimalMark)));
 }
 
 #[test]
@@ -137,6 +161,7 @@ fn refusals_name_the_row_and_the_cause() {
         ("k,ops\n#N/A,3\n2,4\n", "row 2: k must be a number, not `#N/A`"),
         ("k,ops,note\n1,2,\"open\n2,3,\n", "row 2: a quotation mark is opened but not closed"),
         ("threads,time\n1,2\n2,3\n", "the times rise with k"),
+        ("ranks,items,cpu_time\n1,10,5\n2,20,6\n", "column `items` is ambiguous"),
         ("threads,ns/op\n1,3\n2,2\n", "a time per item"),
         (
             "threads,nodes,ops\n1,1,1\n2,2,2\n",

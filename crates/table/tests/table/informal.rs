@@ -87,9 +87,6 @@ fn the_header_tells_hours_from_minutes_and_a_share_from_a_throughput() {
         "seconds"
     );
     assert_eq!(read("threads|ops/s|speedup\n2|1,400|1.9x\n").expect("it is read").points, [(2.0, 1_400.0)]);
-    assert!(
-        read("threads,ops/s/thread\n1,8\n2,7\n").expect("it is read").warnings[0].text.contains("per agent")
-    );
 }
 
 #[test]
@@ -114,20 +111,25 @@ fn a_cell_without_a_single_meaning_is_refused() {
 }
 
 #[test]
-fn work_that_grows_with_the_team_gets_a_warning() {
-    let warns = |name: &str, amounts: [u32; 3]| {
+fn work_that_grows_with_the_team_is_refused() {
+    let is_refused = |name: &str, amounts: [u32; 3]| {
         let rows = [(1, 8), (2, 9), (4, 10)].into_iter().zip(amounts);
-        let text = rows.fold(format!("ranks,{name},time\n"), |text, ((k, time), amount)| {
+        let text = rows.fold(format!("ranks,{name},elapsed\n"), |text, ((k, time), amount)| {
             format!("{text}{k},{amount},{time}\n")
         });
-        read(text).is_ok_and(|found| {
-            found.warnings.iter().any(|warning| warning.choice == Some(Choice::Column(WORK)))
-        })
+        read(text).is_err_and(|error| error.choice() == Some(Choice::Column(WORK)))
     };
-    assert!(warns("voxels", [100, 200, 405]) && warns("problem size", [100, 126, 159]));
+    assert!(is_refused("voxels", [100, 200, 405]) && is_refused("problem size", [100, 126, 159]));
     assert!(
-        !warns("cells", [100, 100, 100]) && !warns("memory", [100, 200, 400]) && !warns("run", [1, 2, 3])
+        !is_refused("cells", [100, 100, 100])
+            && !is_refused("memory", [100, 200, 400])
+            && !is_refused("run", [1, 2, 3])
     );
+    assert!(is_refused("samples", [100, 200, 400]));
+    assert!(!is_refused("cputime", [100, 200, 400]));
+
+    // These times fall too fast for a job that grows.
+    assert!(read("nodes,tasks,seconds\n1,32,80\n2,64,44\n4,128,26\n").is_ok());
 }
 
 #[test]

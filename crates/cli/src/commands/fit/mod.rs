@@ -40,7 +40,7 @@ Measurements:
   8,18
 
   Give it a table in CSV or Markdown, or hyperfine's export of a parameter scan in CSV or JSON. The header
-  says which columns to read, and what was measured:
+  says which columns to read, and what was measured. If it does not, you are asked for a flag:
 
   throughput   throughput, requests/s, ops, ...   used as it is, in any unit
   time         seconds, run time, elapsed, ...    the time T of a fixed job; X = 1 / T
@@ -155,6 +155,9 @@ pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
 /// The message of an error in the table, followed by what the user can do about it.
 fn with_remedy(error: &Error, bytes: &[u8], args: &FitArgs) -> String {
     let message = with_flag(error, error.choice(), FLAGS);
+    if matches!(error, Error::GrowingWork { .. }) {
+        return format!("{error}, or else name it with --work-column COLUMN");
+    }
     if !matches!(error, Error::NoColumn { role: AGENTS, .. }) {
         return message;
     }

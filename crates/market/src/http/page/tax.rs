@@ -107,7 +107,7 @@ impl Pasted {
 /// The text, followed by what the visitor can do about it.
 fn with_hint(text: &str, choice: Option<Choice>) -> String {
     let hint = match choice {
-        Some(Choice::Column(WORK)) => "; otherwise, paste the work per unit of time as the throughput",
+        Some(Choice::Column(WORK)) => ", or else paste the work per unit of time as the throughput",
         Some(Choice::Column(_)) => "; paste only two columns: the agents, and what you measured",
         Some(Choice::Meaning) => "; choose under \u{201c}Measured\u{201d}",
         Some(Choice::DecimalMark) => "; choose under \u{201c}Decimal mark\u{201d}",

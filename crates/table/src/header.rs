@@ -97,12 +97,9 @@ fn find(rows: &[Row], schema: &Schema) -> Option<usize> {
             !rows[..*at].iter().rev().take(MAX_TITLE_ROWS).any(|it| it.cells().eq(row.cells()));
         (numbers(row) == 0, *at < first_number, is_first_copy, known(row, schema), *at)
     });
-    let is_words = |row: &Row| row.filled().count() >= 2 && !row.cells().any(is_quantity);
     let worded = || {
         let above = plain().take_while(|(at, row)| *at < first_number && !row.cells().all(is_quantity));
-        above
-            .filter(|(_, row)| is_words(row))
-            .max_by_key(|(at, row)| (!is_units(row), known(row, schema), *at))
+        above.filter(|(_, row)| is_words(row)).max_by_key(|(at, row)| (!is_units(row), *at))
     };
     let commented = || {
         let comments = rows.iter().enumerate().take(first_number).rev().take(MAX_TITLE_ROWS);
@@ -118,6 +115,11 @@ fn find(rows: &[Row], schema: &Schema) -> Option<usize> {
 /// Whether a row has enough known names to be a header.
 pub(crate) fn is_named(row: &Row, schema: &Schema) -> bool {
     numbers(row) < 2 && known(row, schema) >= 2
+}
+
+/// Whether a row could be a header whose names are unknown.
+pub(crate) fn is_words(row: &Row) -> bool {
+    row.filled().count() >= 2 && !row.cells().any(is_quantity)
 }
 
 fn numbers(row: &Row) -> usize {

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use crate::Schema;
-use crate::header::is_named;
+use crate::header::{is_named, is_words};
 use crate::number::is_number;
 use crate::records::{self, Row};
 
@@ -73,11 +73,12 @@ impl Separator {
             |cell: &str| cell.contains(' ') && cell.split(' ').all(|part| part.parse::<f64>().is_ok());
         let pairs = rows.iter().filter(|row| self == Self::Byte(b',') && is_pair(row.cell(0))).count();
         let data = rows.iter().filter(is_data).count();
-        let has_header = rows.iter().any(|row| is_named(row, schema));
+        let has_names = rows.iter().any(|row| is_named(row, schema));
         Score {
-            is_certain: has_header && data > 0 && !are_blanks,
+            is_certain: has_names && data > 0 && !are_blanks,
             data,
-            has_header,
+            // Known names must not count for more, or the words of a title would outvote a header with unknown ones.
+            has_header: has_names || rows.iter().any(is_words),
             pairs: Reverse(pairs),
             split: if data == 0 { rows.iter().filter(|row| row.width() > 1).count() } else { 0 },
         }

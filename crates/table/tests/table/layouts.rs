@@ -117,6 +117,26 @@ fn pieces_of_quoted_fields_do_not_choose_the_separator() {
 }
 
 #[test]
+fn a_title_with_known_words_does_not_replace_a_header_with_unknown_ones() {
+    let mut options = Options::default();
+    options.meaning = Some(Meaning::Throughput);
+
+    for title in ["Throughput by team size", "Team, March", "Velocity per team; time in sprints", "Team size"]
+    {
+        for header in [["People", "Story points"], ["Leute", "Erledigte Punkte"]] {
+            for separator in [",", ";", "\t", "   "] {
+                let rows = [header, ["1", "20"], ["2", "37"]].map(|cells| cells.join(separator));
+                let text = format!("{title}\n{}\n", rows.join("\n"));
+
+                let found = Measurements::read(text.as_bytes(), &options)
+                    .map(|read| (read.value_column, read.points));
+                assert_eq!(found, Ok((header[1].into(), vec![(1.0, 20.0), (2.0, 37.0)])), "{text}");
+            }
+        }
+    }
+}
+
+#[test]
 fn a_lone_quotation_mark_within_a_field_is_text() {
     let found = read("threads;seconds;disk\n1;4;3.5\"\n2;2;2.5\", used\n").map(|it| it.points);
     assert_eq!(found, Ok(vec![(1.0, 0.25), (2.0, 0.5)]));

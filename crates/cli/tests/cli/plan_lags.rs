@@ -57,10 +57,10 @@ fn plain_links_and_unrelated_columns_change_nothing() {
 }
 
 #[test]
-fn a_column_that_may_have_lags_is_named_in_the_first_line() {
+fn a_column_that_may_have_lags_is_refused() {
     for (name, cell) in [("Delay (days)", "2"), ("Offset", "-1"), ("Lead", "2"), ("Lag", "two days")] {
-        let caveat = format!("This ignores column `{name}`; if it has lags, the time is wrong.");
-        assert_eq!(first_line(&table(name, ["", cell]), &[]), format!("{ANSWER} {caveat}"));
+        let said = refused(&althing(&["plan", "-"], &table(name, ["", cell])));
+        assert!(said.contains(&format!("row 4: column `{name}` has `{cell}`, but lags")), "{said}");
     }
 }
 

@@ -13,6 +13,16 @@ fn plan(table: &str, flags: &[&str], kind: &str) -> Value {
     lines(&althing(&[&["plan", "-", "--json"], flags].concat(), table.as_bytes()), kind).remove(0)
 }
 
+/// The cause, which must name a flag with which every row is work.
+fn refusal(table: &str) -> String {
+    let said = refused(&althing(&["plan", "-"], table.as_bytes()));
+    assert!(said.contains("--outline-column"), "{said}");
+
+    let problem = plan(table, &["--outline-column", "none", "--after-column", "none"], "problem");
+    assert_eq!(problem["tasks"], table.lines().count() - 1);
+    said
+}
+
 #[test]
 fn seven_days_of_work_need_one_agent() {
     for table in [
@@ -49,11 +59,8 @@ fn a_subtotal_does_not_end_a_summary() {
 fn other_columns_are_no_outline() {
     assert_eq!(plan(BY_LEVEL, &["--outline-column", "none"], "problem")["work"], 13.0);
     for table in [
-        "task,days,level\na,1,1\nb,5,2\n",
         "task,days,level\na,1,low\nb,5,high\n",
-        "task,days,level\na,3,1\nb,2,2\nc,1,3\n",
         "task,days,Outline Level,Level\na,3,1,1\nb,3,1,2\n",
-        "task,days\ndesign,3\n    qa,3\n",
         "WBS,task,days\n0,kickoff,1\n1,build,5\n1.1,all,5\n",
         "WBS,task,days\n1,a,5\n2,b,1\n",
     ] {
@@ -62,39 +69,50 @@ fn other_columns_are_no_outline() {
 }
 
 #[test]
-fn an_epic_gets_a_warning_exactly_if_it_has_a_row_beside_its_stories() {
-    let notes = |table: &str| plan(table, &["--after-column", "none"], "problem")["notes"].to_string();
+fn an_epic_is_refused_exactly_if_it_has_a_row_beside_its_stories() {
+    for name in ["Epic", "Epic Link", "Custom field (Epic Link)", "parent_key", "Parent item", "Parent"] {
+        for epic in ["Login", "login", "APP-1"] {
+            let header = format!("Issue key,task,days,{name}\n");
+            let stories = format!("APP-2,Form,2,{epic}\nAPP-3,Reset,3,{epic}\n");
 
-    for name in ["Epic", "Epic Link", "Custom field (Epic Link)", "parent_key", "Parent item"] {
-        for epic in ["Login", "APP-1"] {
-            let header = format!("Issue key,task,days,Parent,{name}\n");
-            let stories = format!("APP-2,Form,2,,{epic}\nAPP-3,Reset,3,,{epic}\n");
-
-            let said = notes(&format!("{header}APP-1,Login,5,,\n{stories}"));
+            let said = refusal(&format!("{header}APP-1,Login,5,\n{stories}"));
             assert!(said.contains(&format!("`{name}` suggests summary rows")), "{name}, {epic}: {said}");
-
-            let said = notes(&format!("{header}{stories}"));
-            assert!(!said.contains("summary rows"), "{name}, {epic}: {said}");
+            assert_eq!(plan(&format!("{header}{stories}"), &[], "problem")["work"], 5.0);
         }
     }
 
-    assert!(notes("Type,task,days\nEpic,Login,5\nStory,Form,2\n").contains("`Type` suggests summary rows"));
-    assert!(!notes("Type,task,days\nEpic,Login,5\nEpic,Search,2\n").contains("summary rows"));
-    assert!(!notes("Epic name,task,days\nLogin,Login,5\nSearch,Search,2\n").contains("summary rows"));
+    assert!(refusal("Type,task,days\nEpic,Login,5\nStory,Form,2\n").contains("`Type` suggests summary rows"));
+    for table in [
+        "Type,task,days\nEpic,Login,5\nEpic,Search,2\n",
+        "Epic name,task,days\nLogin,Login,5\nSearch,Search,2\n",
+    ] {
+        assert_eq!(plan(table, &[], "problem")["work"], 7.0);
+    }
 }
 
 #[test]
-fn rows_that_may_not_be_work_get_a_warning() {
-    for (table, warning) in [
+fn rows_that_may_not_be_work_are_refused() {
+    for (table, cause) in [
         ("task,days,Summary\na,2,Yes\nb,2,No\n", "`Summary` suggests summary rows"),
         ("ID,task,days,after,Parent\n1,a,2,,\n2,b,2,,1\n", "`Parent` suggests summary rows"),
-        ("task,days,Active\na,2,Yes\nb,2,No\n", "inactive (the first in row 3)"),
+        ("task,days,Parent\na,2,\nb,2,1\n", "`Parent` suggests summary rows"),
+        ("task,days,Parent\nT1: a,2,\nT2: b,2,T1\n", "`Parent` suggests summary rows"),
+        ("task,days,after,Subtask of\na,2,,\nb,2,,a\n", "`Subtask of` suggests summary rows"),
+        ("task,days,Type\na,2,Summary\nb,2,Task\n", "`Type` suggests summary rows"),
+        ("task,days,Active\na,2,Yes\nb,2,No\n", "`Active` marks tasks as inactive"),
         ("task,days,WBS\na,2,n/a\nb,2,1.1\n", "row 2 has no outline number"),
-        ("task,days,Outline Level\na,1,1\nb,2,2\n", "a task outlasts its summary row"),
+        ("task,days,Outline Level\na,1,1\nb,2,2\n", "the rows may be out of order"),
+        ("task,days,level\na,1,1\nb,5,2\n", "a task would outlast its summary"),
+        ("task,days,level\na,3,1\nb,2,2\nc,1,3\n", "longer than all its tasks together"),
         ("task,days\na,2\n  b,2\n", "may only be alignment"),
+        // If the gaps were the top level, these durations would fit an outline.
+        (
+            "task,days,Level\na,6,1\nb,2,\nc,4,\nd,4,1\ne,4,\n",
+            "row 3: the outline level must be a whole number, not empty",
+        ),
     ] {
-        let notes = plan(table, &[], "problem")["notes"].to_string();
-        assert!(notes.contains(warning), "{table}: {notes}");
+        let said = refusal(table);
+        assert!(said.contains(cause), "{table}: {said}");
     }
 }
 
@@ -140,7 +158,12 @@ proptest! {
                 let after = after(row).map(|it| format!("t{it}")).unwrap_or_default();
                 table += &format!("{indent}t{row},{},{after},{place}\n", rows[row].1);
             }
-            let flags: &[_] = if header == "remark" { &["--outline-column", "name"] } else { &[] };
+            // The summaries have random durations, which cast doubt on an outline without numbers.
+            let flags: &[_] = match header {
+                "remark" => &["--outline-column", "name"],
+                "Outline_Level" => &["--outline-column", "Outline_Level"],
+                _ => &[],
+            };
             prop_assert_eq!(&plan(&table, flags, "advice")["schedule"], &expected["schedule"], "{}", table);
         }
     }

@@ -5,11 +5,10 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
 
-use crate::command::{althing, lines, number, printed};
+use crate::command::{althing, lines, number, refused};
 
 const NAMES: [&str; 6] = ["buy", "wash", "chop", "boil", "fry", "serve"];
 const FURTHER: &str = "further predecessors were read from";
-const IGNORED: &str = "which refers to tasks too";
 
 /// The names of three columns of predecessors, and the flags that they need.
 const HEADERS: [(&str, &[&str]); 10] = [
@@ -90,7 +89,6 @@ proptest! {
 
         let (span, notes) = span_and_notes(&table, flags);
         prop_assert_eq!(Some(span), finishes.into_iter().max().map(f64::from), "{}{}", table, notes);
-        prop_assert!(!notes.contains(IGNORED), "{}{}", table, notes);
         if (0..NAMES.len()).any(|task| predecessors(task).len() == 3) {
             prop_assert!(notes.contains(FURTHER) && notes.contains("column 5"), "{}{}", table, notes);
         }
@@ -119,12 +117,11 @@ fn successors_remarks_and_copies_are_no_predecessors() {
         let (span, notes) = span_and_notes(&dinner(header, cells), &[]);
         assert_eq!(span, 8.0, "{header}: {notes}");
         assert!(!notes.contains(FURTHER), "{header}: {notes}");
-        assert!(!notes.contains(IGNORED), "{header}: {notes}");
     }
 }
 
 #[test]
-fn a_doubtful_column_is_named_in_the_first_line() {
+fn a_doubtful_column_is_refused() {
     for (first, second, fry) in [
         ("After", "Also after", ""),
         ("Depends on", "Blocked by", ""),
@@ -134,12 +131,9 @@ fn a_doubtful_column_is_named_in_the_first_line() {
     ] {
         let flags = ["--after-column", first];
         let table = dinner(&format!("{first},{second}"), ["", "", fry, "fry"]);
-        let text = printed(&althing(&[&["plan", "-"], &flags[..]].concat(), table.as_bytes()));
-
-        let answer = text.lines().next().expect("a line");
-        assert!(answer.contains("takes 8.000. This ignores column 4"), "{table}{text}");
-        assert!(answer.ends_with(&format!("give it the same name as column 3 (`{first}`).")), "{text}");
-        assert!(span_and_notes(&table, &flags).1.contains(IGNORED), "{table}");
+        let said = refused(&althing(&[&["plan", "-"], &flags[..]].concat(), table.as_bytes()));
+        assert!(said.contains("-: column 4"), "{said}");
+        assert!(said.contains(&format!("give it the same name as column 3 (`{first}`)")), "{said}");
 
         let renamed = dinner(&format!("{first},{first}"), ["", "", "", "fry"]);
         assert_eq!(span_and_notes(&renamed, &flags).0, 11.0, "{renamed}");

@@ -22,21 +22,30 @@ fn a_total_with_a_dash_is_not_work() {
 }
 
 #[test]
-fn only_totals_are_left_out_and_doubts_are_named() {
+fn only_totals_are_left_out() {
     for (rows, work, note) in [
         ("a,2,\nb,3,\nTotal,~5,n/a\n", 5.0, "skipped: 4"),
         ("a,2,\nb,3,\nTotal,6,\n", 5.0, "the total in row 4, `6`, is not the sum"),
         ("Total,5,\na,2,\nb,3,\n", 5.0, "skipped: 2"),
         ("UI total,5,\na,2,\nb,3,\nAPI total,2,\nc,1,\nd,1,\n", 7.0, "2 (`UI total`), 5 (`API total`)"),
         ("a,2,\nb,3,\nShow cart total,5,\n", 10.0, ""),
-        ("a,2,\nCart total,2,\n", 4.0, "row 3 was read as a task, but may be a total"),
         ("a,2,\nb,3,\nSum up the results,1,\n", 6.0, ""),
         ("a,2,\nb,3,\nsum,5,a b\n", 10.0, "row 4 was read as a task, because it is part of a dependency"),
         ("a,2,\nb,3,\nCart total,5,\nc,1,Cart total\n", 11.0, "row 4 was read as a task"),
-        ("a,2,\nb,3,\nUI total,9,\n", 14.0, "row 4 was read as a task, because it is not the total"),
     ] {
         let problem = plan(&format!("task,days,after\n{rows}"), "problem");
         assert!(problem["work"] == work && problem["notes"].to_string().contains(note), "{rows}: {problem}");
+    }
+}
+
+#[test]
+fn a_row_that_may_be_a_task_or_a_total_is_refused() {
+    for rows in ["a,2,\nTotal,2,\nb,1,\nUI total,9,\n", "a,2,\nCart total,2,\n", "a,1,\nb,2,\nsum,7,\n"] {
+        let said = refused(&althing(&["plan", "-"], format!("task,days,after\n{rows}").as_bytes()));
+        assert!(
+            said.contains(&format!("row {} may be a task or a total", rows.lines().count() + 1)),
+            "{said}"
+        );
     }
 }
 

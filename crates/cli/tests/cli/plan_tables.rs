@@ -73,10 +73,6 @@ fn the_output_says_how_the_table_was_read() {
         assert!(text.contains(expected), "{expected}: {text}");
     }
     assert_eq!(number(&lines(&plan(table, &[]), "problem")[0], "work"), 2.00025, "no duration is rounded");
-    let problem = lines(&plan("name,time\na,1\nb,2\nsum,7\n", &[]), "problem").remove(0);
-    assert!(
-        number(&problem, "work") == 10.0 && problem["notes"].to_string().contains("row 4 was read as a task")
-    );
 }
 
 #[test]
@@ -86,8 +82,9 @@ fn the_first_line_says_if_the_tasks_count_as_independent() {
         text.lines().next().expect("a line").to_owned()
     };
     let unread = "task,days,first\nStep 1: Mix,2,\nStep 2: Bake,3,Step 1\n";
+    assert!(refused(&plan(unread, &[])).contains("column `first` may list predecessors"));
     assert_eq!(
-        first_line(unread, &[]),
+        first_line(unread, &["--after-column", "none"]),
         "Use 2 agents. A verified schedule takes 3.000 days. This assumes that all tasks are independent."
     );
     assert_eq!(
@@ -134,8 +131,13 @@ fn errors_name_the_row_the_cause_and_the_flag() {
         ),
         (
             "name,time,blocks\na,1,b\nb,1,\n",
-            "column `blocks` refers to tasks, but is not named as predecessors; choose with --after-column",
+            "column `blocks` may list predecessors, but its name is not a known one; choose with --after-column",
         ),
+        (
+            "id,name,time,Predecessor links\n1,a,1,\n2,b,1,1FS+2\n",
+            "column `Predecessor links` may list predecessors",
+        ),
+        ("name,time,Comes after\na,1,start\nb,1,a\nc,1,b\n", "column `Comes after` may list predecessors"),
         ("ref,name,time,after\nA,a b,1,\nB,c,1,A\n", "if it is an ID, choose with --id-column"),
         (
             "id,name,time,after\n1,a,1,\n2,a,1,\n3,b,1,a\n",

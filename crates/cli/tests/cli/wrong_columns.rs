@@ -1,4 +1,4 @@
-//! If a command may have read the wrong column, or cannot read a table at all, it says so and names the remedy.
+//! If a command might read the wrong column, or cannot read a table at all, it refuses and names the remedy.
 
 use althing_test_support::sized;
 use proptest::collection::vec;
@@ -46,6 +46,13 @@ fn first_line(table: &str, flags: &[&str]) -> String {
     output.lines().next().expect("a line").to_owned()
 }
 
+/// Checks that `plan` asks which of these columns has the durations.
+fn assert_asks(table: &str, names: &[&str]) {
+    let said = refused(&althing(&["plan", "-"], table.as_bytes()));
+    assert!(said.ends_with("choose with --time-column COLUMN"), "{table}{said}");
+    assert!(names.iter().all(|name| said.contains(&format!("`{name}`"))), "{table}{said}");
+}
+
 fn answer(time: u32) -> String {
     let decimals = 4_usize.saturating_sub(time.to_string().len());
     format!("Use 1 agent. A verified schedule takes {:.decimals$}", f64::from(time))
@@ -69,7 +76,7 @@ proptest! {
     }
 
     #[test]
-    fn a_cost_serves_silently_only_if_no_other_column_could(
+    fn a_cost_serves_only_if_no_other_column_could(
         costs in vec(100..900_u32, 2..=5),
         cost in select(COSTS),
         others in subsequence(vec![("Owner", "Ada"), ("Lead time", "3"), ("Span", "2-4 d"), ("Actual duration", "")], 0..=2),
@@ -80,12 +87,12 @@ proptest! {
         let table = chain(columns, shift);
         let plain = answer(costs.iter().sum());
 
-        let said = first_line(&table, &[]);
-        let has_rival = others.iter().any(|(name, _)| *name != "Owner");
-        prop_assert!(said.starts_with(&plain), "{}{}", table, said);
-        prop_assert_eq!(said.contains(cost), has_rival, "{}{}", table, said);
-        prop_assert_eq!(said.contains("--time-column"), has_rival, "{}{}", table, said);
-        prop_assert!(!first_line(&table, &["--time-column", cost]).contains("--time-column"));
+        if others.iter().any(|(name, _)| *name != "Owner") {
+            assert_asks(&table, &[cost]);
+        } else {
+            prop_assert!(first_line(&table, &[]).starts_with(&plain));
+        }
+        prop_assert!(first_line(&table, &["--time-column", cost]).starts_with(&plain));
     }
 
     #[test]
@@ -127,28 +134,24 @@ fn plan_promises_days_not_money() {
 }
 
 #[test]
-fn a_duration_that_cannot_be_planned_leaves_the_cost_with_a_caveat() {
-    let caveat =
-        "This reads column `Cost` as the duration, not `Actual duration`; choose with --time-column COLUMN.";
-    for cells in [["3", ""], ["0", "0"], ["long", "short"]] {
-        let table = chain(vec![column("Cost", [20, 30]), column("Actual duration", cells)], 0);
-        assert_eq!(first_line(&table, &[]), format!("{}. {caveat}", answer(50)));
-
-        let problem = &lines(&althing(&["plan", "-", "--json"], table.as_bytes()), "problem")[0];
-        assert!(problem["notes"].to_string().contains(caveat), "{problem}");
+fn a_cost_does_not_replace_a_duration_that_cannot_be_planned() {
+    let table = |cells| chain(vec![column("Cost", [20, 30]), column("Actual duration", cells)], 0);
+    for cells in [["0", "0"], ["long", "short"]] {
+        assert_asks(&table(cells), &["Cost", "Actual duration"]);
     }
+
+    let said = refused(&althing(&["plan", "-"], table(["3", ""]).as_bytes()));
+    assert!(said.ends_with("row 3: the duration is missing"), "{said}");
 }
 
 #[test]
-fn a_choice_between_two_durations_is_named() {
+fn the_user_chooses_between_two_durations() {
     let durations = vec![
         column("Baseline duration", [2, 3]),
         column("Actual duration", [4, 5]),
         column("Cost", [70, 80]),
     ];
-    let said = first_line(&chain(durations, 0), &[]);
-    assert!(said.starts_with(&answer(5)), "{said}");
-    assert!(said.contains("`Baseline duration` as the duration, not `Actual duration`"), "{said}");
+    assert_asks(&chain(durations, 0), &["Baseline duration", "Actual duration"]);
 }
 
 #[test]
@@ -173,13 +176,10 @@ fn the_low_end_of_a_range_of_estimates_is_never_taken_in_silence() {
             columns.extend(others.iter().map(|name| column(name, [4, 5])));
             let table = chain(columns, shift);
 
-            let rival = if others.contains(&middle) { middle } else { high };
-            let said = first_line(&table, &[]);
-            assert!(said.contains(&format!("`{low}` as the duration, not `{rival}`")), "{table}{said}");
+            assert_asks(&table, &[low, others[0]]);
 
-            let said = first_line(&table, &["--time-column", rival]);
+            let said = first_line(&table, &["--time-column", others[0]]);
             assert!(said.starts_with(&answer(9)), "{table}{said}");
-            assert!(!said.contains("--time-column"), "{table}{said}");
         }
     }
 }

@@ -22,9 +22,7 @@ pub fn sentences(problem: &PlanProblem, it: &Recommendation) -> Vec<String> {
     // A column of predecessors that was not recognised makes the time too short, so the assumption stands next to it.
     let is_independent = problem.graph().edges() == 0 && problem.task_names.len() > 1;
     let assumption = if is_independent { " This assumes that all tasks are independent." } else { "" };
-    let caveat = problem.caveat.as_ref().map(|caveat| format!(" {caveat}")).unwrap_or_default();
-    let first =
-        format!("Use {agents}. A verified schedule takes {predicted}{including}.{assumption}{caveat}");
+    let first = format!("Use {agents}. A verified schedule takes {predicted}{including}.{assumption}");
     let (near, percent) = (it.smallest_near, 100.0 * NEAR);
     let near = if near.agents < advice.point.agents {
         let vote = advice.predicted - advice.point.time;

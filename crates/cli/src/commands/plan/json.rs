@@ -15,12 +15,11 @@ use crate::text::print_json;
 impl Report<'_> {
     pub fn print_json(&self) -> Result<(), CommandError> {
         let (workload, (work, span)) = (self.problem.workload(), self.problem.work_and_span());
-        let notes: Vec<_> = self.problem.notes.iter().chain(&self.problem.caveat).collect();
         let problem = json!({
             "kind": "problem", "tasks": workload.job.tasks().get(), "agents": workload.k_max.get(),
             "work": work, "span": span, "parallelism": workload.job.load().parallelism(),
             "critical_path": self.problem.critical_path(), "price": workload.sync.price.get(),
-            "unit": self.problem.unit, "notes": notes,
+            "unit": self.problem.unit, "notes": self.problem.notes,
         });
         print_json(&problem)?;
         for row in &self.plan.rows {

@@ -32,8 +32,6 @@ pub struct PlanProblem {
     pub unit: Option<String>,
     /// How a table was read.
     pub notes: Vec<String>,
-    /// Sentences that say that the durations may come from the wrong column, or that predecessors may be missing.
-    pub caveat: Option<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -97,7 +95,7 @@ impl PlanProblem {
             }
             other => PlanError::Planner(other),
         })?;
-        Ok(Self { planner, task_names, agent_names, ticks, unit: None, notes: Vec::new(), caveat: None })
+        Ok(Self { planner, task_names, agent_names, ticks, unit: None, notes: Vec::new() })
     }
 
     pub const fn graph(&self) -> &TaskGraph {

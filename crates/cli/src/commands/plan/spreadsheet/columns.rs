@@ -4,6 +4,7 @@ use althing_table::text::{is_among, quoted, words};
 use althing_table::{Error, Schema, Table};
 
 use super::TableArgs;
+use super::lags::has_amount;
 use super::predecessors::{first_of_namesakes, namesakes, without_number};
 
 pub const NAME: &str = "name";
@@ -37,7 +38,7 @@ const NAMES: [(&str, &[&str]); 4] = [
         AFTER,
         &[
             "predecessors predecessor pred preds after dependson depends dependencies dependency deps \
-             prerequisites prerequisite blockedby precededby parents vorg\u{e4}nger",
+             prerequisites prerequisite prereqs prereq blockedby precededby parents vorg\u{e4}nger",
             "requires needs follows waitsfor",
         ],
     ),
@@ -49,13 +50,9 @@ pub const UNITS: &str =
     "ms s sec secs seconds min mins minutes h hr hrs hours d days weeks months tage stunden";
 /// Words for the low end of a range of estimates. `min` is also a unit.
 const LOW_ESTIMATES: &str = "min minimum low lowest lower best opt optimistic p10";
-const HIGH_ESTIMATES: &str = "max maximum maximal high highest upper worst pess pessimistic p80 p90 p95";
-const MIDDLE_ESTIMATES: &str =
-    "mode likely ml probable expected typical typ realistic normal nominal mean average avg median mid p50";
-/// Each try reads all rows again.
-const MAX_TRIED_DURATIONS: usize = 8;
+const OTHER_ESTIMATES: &str = "max maximum maximal high highest upper worst pess pessimistic p80 p90 p95 \
+    mode likely ml probable expected typical typ realistic normal nominal mean average avg median mid p50";
 
-#[derive(Clone)]
 pub struct Columns {
     pub name: usize,
     pub duration: usize,
@@ -100,19 +97,56 @@ fn says_duration(name: &str) -> bool {
     !is_cost(name) && words(name).iter().any(|word| is_among(word, "duration durations dur dauer"))
 }
 
-/// Whether the column `low` is the low end of a range of estimates, and `other` is an estimate of that range with one of
-/// these words. Beside `Min days`, that holds for `Max days` and `Worst case`, but not for `Max workers`.
-fn is_same_range(low: &str, other: &str, kinds: &str) -> bool {
+/// Whether the column `low` is the low end of a range of estimates, and `other` is another estimate of that range.
+/// Beside `Min days`, that holds for `Max days` and `Worst case`, but not for `Max workers`.
+fn is_same_range(low: &str, other: &str) -> bool {
     let low_words = words(low);
     let is_low = low_words.iter().any(|word| is_among(word, LOW_ESTIMATES));
 
-    let (of_kind, rest): (Vec<_>, Vec<_>) = words(other).into_iter().partition(|word| is_among(word, kinds));
+    let (of_kind, rest): (Vec<_>, Vec<_>) =
+        words(other).into_iter().partition(|word| is_among(word, OTHER_ESTIMATES));
     let describes_duration = |word: &String| {
         low_words.contains(word)
             || ["most case bound", FILLERS, UNITS].iter().any(|list| is_among(word, list))
             || rank(DURATION, word).is_some()
     };
     is_low && !is_cost(other) && !of_kind.is_empty() && rest.iter().all(describes_duration)
+}
+
+/// The column with the durations, if the user has chosen none. `named` has the best known name, and is among the `free` ones.
+fn clear_duration(table: &Table, named: Option<usize>, free: &[usize]) -> Result<Option<usize>, Error> {
+    // A cost may be money, so a column such as `Actual duration` comes first.
+    let mut column = named;
+    if named.is_none_or(|named| is_cost(table.name(named))) {
+        let is_duration =
+            |other| free.contains(&other) && says_duration(table.name(other)) && has_amounts(table, other);
+        column = table.best(DURATION, |other| is_duration(other).then_some(()))?.or(named);
+    }
+    let Some(column) = column else { return Ok(None) };
+
+    let name = table.name(column);
+    let is_rival = |other: usize| {
+        if is_cost(name) {
+            says_duration(table.name(other)) || has_amounts(table, other)
+        } else {
+            is_same_range(name, table.name(other)) && has_amounts(table, other)
+        }
+    };
+    let candidates: Vec<_> =
+        free.iter().copied().filter(|other| *other == column || is_rival(*other)).collect();
+    if candidates.len() > 1 {
+        return Err(Error::AmbiguousColumn { role: DURATION, columns: table.labels(&candidates) });
+    }
+    Ok(Some(column))
+}
+
+/// Whether a cell begins with a number other than zero, and is not a date.
+fn has_amounts(table: &Table, column: usize) -> bool {
+    table.rows().iter().map(|row| row.cell(column)).any(|cell| {
+        cell.trim_start_matches(['~', ' ', '.']).starts_with(char::is_numeric)
+            && has_amount(cell)
+            && cell.matches(['-', '/']).count() < 2
+    })
 }
 
 impl Columns {
@@ -155,56 +189,18 @@ impl Columns {
         let required = |column: Option<usize>, role| {
             column.ok_or_else(|| Error::NoColumn { role, columns: table.labels(&all) })
         };
-        let is_duration =
-            |column: &usize| says_duration(table.name(*column)) && !chosen.contains(&Some(*column));
-        let duration = duration.or_else(|| all.iter().copied().find(is_duration));
         let name = required(name.or(id), NAME)?;
-        let duration = required(duration, DURATION)?;
 
         let mut further = after.map(|after| namesakes(table, after)).unwrap_or_default();
         further.retain(|column| !chosen.contains(&Some(*column)));
+
+        let mut free = all.clone();
+        free.retain(|column| ![Some(name), after, id].contains(&Some(*column)) && !further.contains(column));
+        let duration =
+            if args.time_column.is_some() { duration } else { clear_duration(table, duration, &free)? };
+        let duration = required(duration, DURATION)?;
+
         Ok(Self { name, duration, after, further, id: id.filter(|id| *id != name) })
-    }
-
-    /// The columns to try as the duration before a cost, which may be money, from left to right.
-    pub fn better_durations(&self, table: &Table, args: &TableArgs) -> Vec<usize> {
-        if args.time_column.is_some() || !is_cost(table.name(self.duration)) {
-            return Vec::new();
-        }
-
-        let is_better = |column: &usize| says_duration(table.name(*column)) && !self.used().contains(column);
-        table.columns().into_iter().filter(is_better).take(MAX_TRIED_DURATIONS).collect()
-    }
-
-    /// Warns if the duration is a guess, and a column that is not `used` could serve as well. `tasks` has no summary rows.
-    pub fn caveat(&self, tasks: &Table, used: &[usize], args: &TableArgs) -> Option<String> {
-        if args.time_column.is_some() {
-            return None;
-        }
-
-        let has_numbers = |column: usize| {
-            tasks.rows().iter().any(|row| row.cell(column).parse().is_ok_and(f64::is_finite))
-                || tasks.estimates((column, DURATION), args.decimal.map(Into::into)).is_ok()
-        };
-        let unused = || tasks.columns().into_iter().filter(|column| !used.contains(column));
-
-        let name = tasks.name(self.duration);
-        let rival = if is_cost(name) || (says_duration(name) && rank(DURATION, name).is_none()) {
-            let named = unused().find(|column| says_duration(tasks.name(*column)));
-            named.or_else(|| unused().find(|column| is_cost(name) && has_numbers(*column)))
-        } else {
-            None
-        };
-        let estimate = |kinds| {
-            unused().find(|column| is_same_range(name, tasks.name(*column), kinds) && has_numbers(*column))
-        };
-        let rival = estimate(MIDDLE_ESTIMATES).or_else(|| estimate(HIGH_ESTIMATES)).or(rival)?;
-
-        Some(format!(
-            "This reads column {} as the duration, not {}; choose with --time-column COLUMN.",
-            quoted(name),
-            quoted(&tasks.label(rival))
-        ))
     }
 
     /// All columns that have predecessors.

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use althing_table::text::{is_among, normalised, quoted, words};
 use althing_table::{Row, Table};
 
+use super::codes::Codes;
 use super::columns::{Columns, DURATION, OUTLINE};
 use super::references::{is_nothing, key};
 use super::totals::is_labelled;
@@ -27,8 +28,6 @@ type Parents = Vec<Option<usize>>;
 pub struct Hierarchy {
     pub column: Option<usize>,
     pub parents: Parents,
-    /// Warnings about rows that may be counted wrongly.
-    pub doubts: Vec<String>,
 }
 
 struct Reader<'a> {
@@ -50,12 +49,12 @@ impl Hierarchy {
     pub fn read(table: &Table, columns: &Columns, args: &TableArgs) -> Result<Self, SpreadsheetError> {
         let times = table.estimates((columns.duration, DURATION), args.decimal.map(Into::into));
         let reader = Reader { table, columns, times: times.ok().map(|times| times.values) };
-        let mut hierarchy = match args.outline_column.as_deref() {
+        let hierarchy = match args.outline_column.as_deref() {
             Some("none") => return Ok(reader.flat()),
-            Some(choice) => reader.certain(table.chosen(OUTLINE, choice)?)?,
+            Some(choice) => reader.by_column(table.chosen(OUTLINE, choice)?)?,
             None => reader.detect()?,
         };
-        hierarchy.doubts.extend(reader.unread_marks(hierarchy.subtasks() > 0));
+        reader.check_marks(hierarchy.subtasks() > 0)?;
         Ok(hierarchy)
     }
 
@@ -67,48 +66,60 @@ impl Hierarchy {
 impl Reader<'_> {
     fn detect(&self) -> Result<Hierarchy, SpreadsheetError> {
         let named = [LEVELS, NUMBERS].into_iter().filter_map(|names| self.named(names));
-        let readings = named.map(|column| self.certain(column)).collect::<Result<Vec<_>, _>>()?;
+        let readings = named.map(|column| self.by_column(column)).collect::<Result<Vec<_>, _>>()?;
         // Numbers win a tie, because they survive sorting.
         if let Some(best) = readings.into_iter().max_by_key(Hierarchy::subtasks) {
+            best.column.map_or(Ok(()), |column| self.check_outline(column, &best.parents))?;
             return Ok(best);
         }
+
         let is_numbered = |id: &usize| self.has_numbers(*id) && self.cells(*id).all(is_number);
         let guesses = [self.columns.id.filter(is_numbered), self.named(VAGUE), Some(self.columns.name)];
-        Ok(guesses.into_iter().flatten().find_map(|column| self.guess(column)).unwrap_or_else(|| self.flat()))
+        for column in guesses.into_iter().flatten() {
+            if let Some(parents) = self.guess(column)? {
+                return Ok(Hierarchy { column: Some(column), parents });
+            }
+        }
+        Ok(self.flat())
     }
 
     fn flat(&self) -> Hierarchy {
-        Hierarchy { column: None, parents: vec![None; self.table.rows().len()], doubts: Vec::new() }
+        Hierarchy { column: None, parents: vec![None; self.table.rows().len()] }
     }
 
-    fn certain(&self, column: usize) -> Result<Hierarchy, SpreadsheetError> {
-        let parents = self.parents(column)?;
-        let mut doubts = Vec::new();
-        if self.rollups(&parents).iter().any(Rollup::is_outlasted) {
-            doubts.push(
-                "a task outlasts its summary row, so check that the rows are in the order of the outline"
-                    .into(),
-            );
-        }
+    fn by_column(&self, column: usize) -> Result<Hierarchy, SpreadsheetError> {
+        Ok(Hierarchy { column: Some(column), parents: self.parents(column)? })
+    }
+
+    /// Refuses a row without an outline number, and levels whose rows may have been sorted.
+    fn check_outline(&self, column: usize, parents: &Parents) -> Result<(), SpreadsheetError> {
         let is_missing = |text: &str| {
             text.is_empty() || text.starts_with('#') || is_among(&text.to_lowercase(), "n/a nan")
         };
-        let unnumbered = self
-            .table
-            .rows()
-            .iter()
-            .find(|row| is_missing(row.cell(column)) && !is_labelled(row, self.columns));
-        if let Some(row) = unnumbered.filter(|_| self.has_numbers(column)) {
-            doubts.push(format!("row {} has no outline number, so it counts as work", row.line()));
+        let is_unnumbered = |row: &&Row| is_missing(row.cell(column)) && !is_labelled(row, self.columns);
+
+        let is_numbered = self.has_numbers(column);
+        if is_numbered && let Some(row) = self.table.rows().iter().find(is_unnumbered) {
+            return Err(self.unclear(column, &format!("row {} has no outline number", row.line())));
         }
-        Ok(Hierarchy { column: Some(column), parents, doubts })
+        let has_levels = !is_numbered && self.named(LEVELS) == Some(column);
+        if has_levels && self.rollups(parents).iter().any(Rollup::is_outlasted) {
+            return Err(self.unclear(column, "a task outlasts its summary, so the rows may be out of order"));
+        }
+        Ok(())
     }
 
     /// Reads an ambiguous column as an outline if the durations fit one. `None` if the column is flat.
-    fn guess(&self, column: usize) -> Option<Hierarchy> {
+    fn guess(&self, column: usize) -> Result<Option<Parents>, SpreadsheetError> {
         let is_name = column == self.columns.name;
-        let parents = if is_name { self.by_indentation() } else { self.parents(column).ok()? };
-        parents.iter().flatten().next()?;
+        let has_levels = || self.cells(column).any(|cell| cell.parse::<usize>().is_ok());
+        let parents = match if is_name { Ok(self.by_indentation()) } else { self.parents(column) } {
+            Ok(parents) if parents.iter().any(Option::is_some) => parents,
+            Err(gap) if has_levels() => return Err(gap),
+            // Words such as `low` and `high` are no levels of an outline.
+            Ok(_) | Err(_) => return Ok(None),
+        };
+
         let rollups = self.rollups(&parents);
         let objection = if rollups.iter().any(Rollup::is_outlasted) {
             "a task would outlast its summary"
@@ -117,35 +128,39 @@ impl Reader<'_> {
         } else if is_name && !rollups.iter().any(|it| it.own > it.longest) {
             "its indentation may only be alignment"
         } else {
-            return Some(Hierarchy { column: Some(column), parents, doubts: Vec::new() });
+            return Ok(Some(parents));
         };
-        let doubt = format!(
-            "column {} was not read as an outline, because {objection}; choose it with --outline-column",
-            quoted(&self.table.label(column))
-        );
-        Some(Hierarchy { doubts: vec![doubt], ..self.flat() })
+        Err(self.unclear(column, objection))
     }
 
-    /// Warns of columns that say that a row is not work.
-    fn unread_marks(&self, has_outline: bool) -> Vec<String> {
-        let marked = |names, is_mark: fn(&str) -> bool| {
+    fn unclear(&self, column: usize, objection: &str) -> SpreadsheetError {
+        SpreadsheetError::Unclear(format!(
+            "column {} may be an outline, but {objection}; choose with --outline-column COLUMN, or `none` if every row is work",
+            quoted(&self.table.label(column))
+        ))
+    }
+
+    /// Refuses a column that says that a row is not work.
+    fn check_marks(&self, has_outline: bool) -> Result<(), SpreadsheetError> {
+        let marked = |names, marks| {
             let column = self.named(names).filter(|it| !self.columns.used().contains(it))?;
-            let row = self.table.rows().iter().find(|row| is_mark(&row.cell(column).to_lowercase()))?;
-            Some((quoted(&self.table.label(column)), row.line()))
+            self.cells(column).any(|cell| is_among(&cell.to_lowercase(), marks)).then_some(column)
         };
-        let summary = marked("summary issummary sammelvorgang", |it| is_among(it, "yes true ja"))
-            .or_else(|| marked("parent parentid parenttask", |it| !it.is_empty()))
-            .map(|(column, _)| column)
-            .or_else(|| self.column_of_groups().map(|column| quoted(&self.table.label(column))));
-        let summary = summary.filter(|_| !has_outline).map(|column| {
-            format!("column {column} suggests summary rows, but every row counts as work; add outline levels or numbers")
-        });
-        let inactive = marked("active aktiv", |it| is_among(it, "no false nein")).map(|(column, row)| {
-            format!(
-                "column {column} marks tasks as inactive (the first in row {row}), but they count as work"
-            )
-        });
-        summary.into_iter().chain(inactive).collect()
+        let summaries =
+            marked("summary issummary sammelvorgang", "yes true ja").or_else(|| self.column_of_groups());
+
+        let (column, cause) =
+            match (summaries.filter(|_| !has_outline), marked("active aktiv", "no false nein")) {
+                (Some(column), _) => {
+                    (column, "suggests summary rows; remove them, or add outline levels or numbers")
+                }
+                (None, Some(column)) => (column, "marks tasks as inactive; remove them"),
+                (None, None) => return Ok(()),
+            };
+        let name = quoted(&self.table.label(column));
+        Err(SpreadsheetError::Unclear(format!(
+            "column {name} {cause}; --outline-column none counts every row as work"
+        )))
     }
 
     /// A column such as `Epic link` that assigns rows to other rows, or one such as `Type` that calls some rows epics.
@@ -156,19 +171,29 @@ impl Reader<'_> {
             self.table.columns().into_iter().filter(has_word)
         };
         let used = self.columns.used();
-        let links: Vec<_> = named("epic parent").filter(|column| !used.contains(column)).collect();
+        let links: Vec<_> = named("epic parent parentid parenttask subtask")
+            .filter(|column| !used.contains(column))
+            .collect();
 
         // An export of stories alone names their epics too, but has no rows for them.
         let keys = named("id key").filter(|column| !links.contains(column));
         let keys = keys.chain([self.columns.name]).chain(self.columns.id);
+        let codes = Codes::new(self.table, self.columns);
         let filled = |column| self.cells(column).enumerate().filter(|(_, cell)| !is_nothing(cell));
-        let rows: HashMap<_, _> = keys.flat_map(filled).map(|(row, cell)| (key(cell), row)).collect();
+        let numbers = (0..self.table.rows().len()).map(|row| ((row + 1).to_string(), row));
+        let keys = keys.flat_map(filled).map(|(row, cell)| (key(cell).to_lowercase(), row));
+        let rows: HashMap<_, _> = numbers.filter(|_| self.columns.id.is_none()).chain(keys).collect();
         let names_other_row = |column: &usize| {
-            filled(*column).any(|(row, cell)| rows.get(&key(cell)).is_some_and(|other| *other != row))
+            filled(*column).any(|(row, cell)| {
+                let by_code = || codes.resolve(cell, row, |_| None)?.pop();
+                let parent = rows.get(&key(cell).to_lowercase()).copied().or_else(by_code);
+                parent.is_some_and(|parent| parent != row)
+            })
         };
 
         let has_some_epics = |column: &usize| {
-            let epics = self.cells(*column).filter(|cell| cell.eq_ignore_ascii_case("epic")).count();
+            let epics =
+                self.cells(*column).filter(|cell| is_among(&cell.to_lowercase(), "epic summary")).count();
             (1..self.table.rows().len()).contains(&epics)
         };
 
@@ -209,7 +234,9 @@ impl Reader<'_> {
                 levels.push(None);
                 continue;
             }
-            let level = level.or((text.is_empty() && is_among(&name, VAGUE)).then_some(0));
+            // A gap is the top level only if the first row has one, because no outline begins below its top.
+            let is_top = text.is_empty() && is_among(&name, VAGUE) && rows[0].cell(column).is_empty();
+            let level = level.or(is_top.then_some(0));
             let level =
                 level.ok_or_else(|| SpreadsheetError::NoLevel { row: row.line(), text: text.into() })?;
             deepest = level.saturating_add(1);

@@ -1,7 +1,7 @@
 //! Finds lags and link types in columns of their own. A plan that ignored them would promise the wrong time.
 
 use althing_table::Table;
-use althing_table::text::{is_among, quoted, words};
+use althing_table::text::{is_among, words};
 
 use super::SpreadsheetError;
 use super::columns::UNITS;
@@ -14,13 +14,12 @@ const POSSIBLE_LAGS: &str = "delay offset lead wait gap";
 const LINKS: &str = "link links relation relationship dependency dep predecessor pred logic";
 
 /// Refuses a table in which one of the `unused` columns has a lag, or a link type other than finish-to-start.
-/// Returns a warning if a column may have lags.
-pub fn check(table: &Table, unused: &[usize]) -> Result<Option<String>, SpreadsheetError> {
+pub fn check(table: &Table, unused: &[usize]) -> Result<(), SpreadsheetError> {
     for &column in unused {
-        let has_lags = has_word(table.name(column), LAGS);
+        let has_lags = may_have_lags(table, column);
         let has_links = has_link_types(table, column);
         let is_unsupported = |cell: &str| {
-            (has_lags && has_amount(cell))
+            (has_lags && !is_nothing(cell) && !is_zero(cell))
                 || (has_links && Link::read(cell).is_some_and(|link| !link.is_plain))
         };
 
@@ -33,21 +32,19 @@ pub fn check(table: &Table, unused: &[usize]) -> Result<Option<String>, Spreadsh
             });
         }
     }
+    Ok(())
+}
 
-    let doubtful = unused.iter().find(|column| may_have_lags(table, **column));
-    Ok(doubtful.map(|column| {
-        format!("This ignores column {}; if it has lags, the time is wrong.", quoted(table.name(*column)))
-    }))
+fn is_zero(cell: &str) -> bool {
+    let is_harmless =
+        |word: &String| is_among(word, UNITS) || is_among(word, "no zero false fs") || word.starts_with('0');
+    !has_amount(cell) && words(cell).iter().all(is_harmless)
 }
 
 fn may_have_lags(table: &Table, column: usize) -> bool {
     let name = table.name(column);
     if has_word(name, LAGS) {
-        // No cell has an amount in digits, but one may say `two days`.
-        let is_harmless = |word: &String| {
-            word.starts_with('0') || is_among(word, UNITS) || is_among(word, "no zero false fs")
-        };
-        return filled(table, column).any(|cell| !words(cell).iter().all(is_harmless));
+        return true;
     }
 
     // A lead time is a duration, and a lead without a number is a person.
@@ -108,7 +105,7 @@ impl Link {
 }
 
 /// Whether a text has a number other than zero.
-fn has_amount(text: &str) -> bool {
+pub fn has_amount(text: &str) -> bool {
     text.contains(|char: char| char.is_numeric() && char != '0')
 }
 

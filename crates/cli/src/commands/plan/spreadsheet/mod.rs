@@ -91,7 +91,7 @@ pub enum SpreadsheetError {
         "row {row}: the predecessor `{number}` is unclear, because {why}; add a column `ID`, or choose one with --id-column COLUMN"
     )]
     UnclearNumber { row: usize, number: usize, why: String },
-    #[error("{}", with_flag(format!("column {} refers to tasks, but is not named as predecessors", quoted(.0)), Some(Choice::Column(AFTER)), FLAGS) + ", or `none`")]
+    #[error("{}", with_flag(format!("column {} may list predecessors, but its name is not a known one", quoted(.0)), Some(Choice::Column(AFTER)), FLAGS) + ", or `none`")]
     UnreadReferences(String),
     #[error(
         "row {row}: column {} has {}, but lags and link types other than finish-to-start are not supported; remove the column to plan without them",
@@ -100,7 +100,7 @@ pub enum SpreadsheetError {
     UnsupportedLink { row: usize, name: String, text: String },
     #[error("row {row}: the dependencies form a cycle: {}", listed(.names))]
     Cycle { row: usize, names: Vec<String> },
-    #[error("row {row}: the outline level must be a whole number, not {}; --outline-column none ignores it", quoted(.text))]
+    #[error("row {row}: the outline level must be a whole number, not {}; --outline-column none counts every row as work", if .text.is_empty() { "empty".into() } else { quoted(.text) })]
     NoLevel { row: usize, text: String },
     #[error(
         "the summary rows stand for {0} dependencies, but the limit is {MAX_DEPENDENCIES}; link them through a milestone"
@@ -110,13 +110,16 @@ pub enum SpreadsheetError {
         "row {row}: there are more than {MAX_DEPENDENCIES} dependencies; link the tasks through a milestone"
     )]
     TooManyLinks { row: usize },
+    /// The table has two readings. The text says how to settle that.
+    #[error("{0}")]
+    Unclear(String),
     #[error(transparent)]
     Graph(GraphError),
 }
 
 pub fn read(bytes: &[u8], args: &TableArgs, team: Option<Team>) -> Result<PlanProblem, PlanError> {
-    let Tasks { graph, names, ticks, unit, notes, caveat } = Tasks::read(bytes, args)?;
-    Ok(PlanProblem { unit, notes, caveat, ..PlanProblem::new(graph, names, ticks, team)? })
+    let Tasks { graph, names, ticks, unit, notes } = Tasks::read(bytes, args)?;
+    Ok(PlanProblem { unit, notes, ..PlanProblem::new(graph, names, ticks, team)? })
 }
 
 struct Tasks {
@@ -125,34 +128,14 @@ struct Tasks {
     ticks: NonZeroU64,
     unit: Option<String>,
     notes: Vec<String>,
-    caveat: Option<String>,
 }
 
 impl Tasks {
     fn read(bytes: &[u8], args: &TableArgs) -> Result<Self, SpreadsheetError> {
-        let table = columns::table(bytes, args)?;
-        let columns = Columns::choose(&table, args)?;
-
-        // A column such as `Actual duration` may have gaps or only zeros. Then the cost serves, with a caveat.
-        for duration in columns.better_durations(&table, args) {
-            if let Ok(tasks) =
-                Self::from_columns(table.clone(), Columns { duration, ..columns.clone() }, args)
-                && tasks.graph.work() > 0
-            {
-                return Ok(tasks);
-            }
-        }
-
-        Self::from_columns(table, columns, args)
-    }
-
-    fn from_columns(
-        mut table: Table,
-        mut columns: Columns,
-        args: &TableArgs,
-    ) -> Result<Self, SpreadsheetError> {
+        let mut table = columns::table(bytes, args)?;
+        let mut columns = Columns::choose(&table, args)?;
         let mut outline = Outline::new(&table, Hierarchy::read(&table, &columns, args)?);
-        let totals = Totals::find(&table, &columns, &outline, args);
+        let totals = Totals::find(&table, &columns, &outline, args)?;
         if !totals.lines.is_empty() {
             table.skip(|row| totals.lines.contains(&row.line()));
             outline = Outline::new(&table, Hierarchy::read(&table, &columns, args)?);
@@ -167,7 +150,9 @@ impl Tasks {
         candidates.add_unnamed(&mut columns);
         let used: Vec<_> = columns.used().into_iter().chain(outline.column).collect();
         let unused: Vec<_> = table.columns().into_iter().filter(|column| !used.contains(column)).collect();
-        let lag_caveat = if columns.after.is_some() { lags::check(&table, &unused)? } else { None };
+        if columns.after.is_some() {
+            lags::check(&table, &unused)?;
+        }
 
         let mut notes = vec![columns.reading(&table)];
         notes.extend(predecessors::note(&table, &columns));
@@ -179,10 +164,11 @@ impl Tasks {
         let edges = outline.edges(&links)?;
         if columns.after.is_none()
             && args.after_column.is_none()
-            && let Some(column) = unused.iter().find(|column| references.occur_in(**column))
+            && let Some(column) = unused.iter().find(|column| candidates.occur_in(**column))
         {
             return Err(SpreadsheetError::UnreadReferences(table.label(*column)));
         }
+        candidates.check(&columns, &used, &links)?;
         let name = |row: &Row| {
             let name = Some(row.cell(columns.name)).filter(|it| !it.is_empty());
             name.or(columns.id.map(|id| row.cell(id))).unwrap_or_default().to_owned()
@@ -200,11 +186,7 @@ impl Tasks {
         notes.extend(with_flags(&table.notes(&used), FLAGS));
         notes.extend(with_flags(durations.note.as_slice(), FLAGS));
         notes.extend(totals.notes);
-
-        let caveats =
-            [columns.caveat(&work, &used, args), candidates.caveat(&columns, &used, &links), lag_caveat];
-        let caveat = caveats.into_iter().flatten().reduce(|one, other| format!("{one} {other}"));
-        Ok(Self { graph, names, ticks, unit: durations.unit, notes, caveat })
+        Ok(Self { graph, names, ticks, unit: durations.unit, notes })
     }
 }
 

@@ -23,7 +23,7 @@ pub struct Outline {
 }
 
 impl Outline {
-    pub fn new(table: &Table, Hierarchy { column, parents, doubts }: Hierarchy) -> Self {
+    pub fn new(table: &Table, Hierarchy { column, parents }: Hierarchy) -> Self {
         let mut children = vec![Vec::new(); parents.len()];
         // Rows to enter, and with `true`, to leave. An outline may be deeper than the program's stack.
         let mut stack = Vec::new();
@@ -53,7 +53,7 @@ impl Outline {
                 table.rows()[first].line()
             )
         });
-        Self { column, tasks, spans, is_summary, notes: note.into_iter().chain(doubts).collect() }
+        Self { column, tasks, spans, is_summary, notes: note.into_iter().collect() }
     }
 
     pub fn is_task(&self, row: usize) -> bool {

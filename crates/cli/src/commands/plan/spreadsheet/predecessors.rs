@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use althing_table::text::{is_among, quoted, words};
 use althing_table::{Error, Table};
 
+use super::SpreadsheetError;
 use super::codes::Codes;
 use super::columns::{AFTER, Columns, rank};
 use super::references::{References, is_nothing};
@@ -101,9 +102,14 @@ impl Candidates<'_> {
         })
     }
 
-    /// Warns of a column that is not `used`, but may have predecessors that are not among the `links`.
-    pub fn caveat(&self, columns: &Columns, used: &[usize], links: &[(usize, usize)]) -> Option<String> {
-        let after = columns.after?;
+    /// Refuses a column that is not `used`, but may have predecessors that are not among the `links`.
+    pub fn check(
+        &self,
+        columns: &Columns,
+        used: &[usize],
+        links: &[(usize, usize)],
+    ) -> Result<(), SpreadsheetError> {
+        let Some(after) = columns.after else { return Ok(()) };
         let is_suggestive = |column: &usize| {
             let name = self.table.name(*column);
             is_unnamed(name)
@@ -125,12 +131,26 @@ impl Candidates<'_> {
         };
 
         let unused = self.table.columns().into_iter().filter(|column| !used.contains(column));
-        let column = unused.filter(is_suggestive).find(adds_link)?;
-        Some(format!(
-            "This ignores {}, which refers to tasks too; if those are predecessors, give it the same name as {}.",
+        let Some(column) = unused.filter(is_suggestive).find(adds_link) else { return Ok(()) };
+        Err(SpreadsheetError::Unclear(format!(
+            "{} refers to tasks too; if those are predecessors, give it the same name as {}, and otherwise remove it",
             describe(self.table, column),
             describe(self.table, after)
-        ))
+        )))
+    }
+
+    /// Whether a column looks like a list of dependencies: its name says so, or most of its filled cells refer to other
+    /// tasks. Numbers may refer to them by chance, so some cell must be empty or have a word.
+    pub fn occur_in(&self, column: usize) -> bool {
+        let rows = self.table.rows();
+        let filled = rows.iter().filter(|row| !is_nothing(row.cell(column))).count();
+        let referring = (0..rows.len()).filter(|task| !self.other_tasks(*task, column).is_empty()).count();
+
+        let is_telling =
+            |word: &String| ["predecessor", "depend", "prereq"].iter().any(|stem| word.starts_with(stem));
+        let is_named = words(self.table.name(column)).iter().any(is_telling);
+        let are_numbers = rows.iter().all(|row| row.cell(column).parse::<f64>().is_ok_and(f64::is_finite));
+        (is_named && filled > 0) || (!are_numbers && 2 * referring > filled)
     }
 
     /// The tasks that a task's cell lists, apart from itself. Empty if the cell has any other text.

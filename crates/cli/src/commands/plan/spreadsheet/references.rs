@@ -84,21 +84,6 @@ impl<'a> References<'a> {
         self.add(text, &[], &mut tasks).ok().and(tasks.pop())
     }
 
-    /// Whether a column looks like a list of dependencies: most of its filled cells refer to other tasks.
-    /// Numbers may refer to them by chance, so at least one task must have none.
-    pub fn occur_in(&self, column: usize) -> bool {
-        let (mut referring, mut unknown, mut empty) = (0, 0, 0);
-        for (task, row) in self.table.rows().iter().enumerate() {
-            let mut tasks = Vec::new();
-            match self.add(row.cell(column), &SEPARATORS, &mut tasks) {
-                Ok(()) if tasks.is_empty() => empty += 1,
-                Ok(()) if !tasks.contains(&task) => referring += 1,
-                _ => unknown += 1,
-            }
-        }
-        referring > unknown && empty > 0
-    }
-
     fn add(&self, text: &str, separators: &[&[char]], tasks: &mut Vec<usize>) -> Result<(), Failure> {
         let text = text.trim();
         // Data frames write a list as `['a', 'b']`.

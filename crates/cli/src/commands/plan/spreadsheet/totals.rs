@@ -5,11 +5,11 @@ use std::collections::{BTreeSet, HashSet};
 use althing_table::text::{is_among, quoted, words};
 use althing_table::{Row, Table};
 
-use super::TableArgs;
 use super::codes::Codes;
 use super::columns::{Columns, DURATION, UNITS};
 use super::outline::Outline;
 use super::references::{is_nothing, mentions};
+use super::{SpreadsheetError, TableArgs};
 
 const TOTALS: &str = "total totals subtotal subtotals summe zwischensumme gesamt gesamtsumme insgesamt";
 /// These may also name a step of a computation.
@@ -60,7 +60,12 @@ enum Verdict {
 }
 
 impl Totals {
-    pub fn find(table: &Table, columns: &Columns, outline: &Outline, args: &TableArgs) -> Self {
+    pub fn find(
+        table: &Table,
+        columns: &Columns,
+        outline: &Outline,
+        args: &TableArgs,
+    ) -> Result<Self, SpreadsheetError> {
         let mut work = table.clone();
         work.retain(|row| outline.is_task(row));
         let last = work.rows().last().map(Row::line);
@@ -70,7 +75,7 @@ impl Totals {
         let labels: Vec<_> = work.rows().iter().map(label).collect();
         let mut totals = Self::default();
         if labels.len() < 2 || labels.iter().all(Option::is_none) {
-            return totals;
+            return Ok(totals);
         }
         let names = table
             .rows()
@@ -103,9 +108,6 @@ impl Totals {
             match verdict {
                 Verdict::Total => _ = totals.lines.insert(line),
                 Verdict::Possible if count > 1 => _ = totals.lines.insert(line),
-                Verdict::Possible => {
-                    totals.notes.push(format!("row {line} was read as a task, but may be a total"))
-                }
                 Verdict::Stale => {
                     totals.lines.insert(line);
                     let time = quoted(row.cell(columns.duration));
@@ -113,15 +115,20 @@ impl Totals {
                         "the total in row {line}, {time}, is not the sum of the tasks above it"
                     ));
                 }
-                Verdict::Doubtful => {
+                Verdict::Doubtful if is_linked => {
+                    totals
+                        .notes
+                        .push(format!("row {line} was read as a task, because it is part of a dependency"));
+                }
+                Verdict::Possible | Verdict::Doubtful => {
                     let why =
-                        if is_linked { "is part of a dependency" } else { "is not the total of the others" };
-                    totals.notes.push(format!("row {line} was read as a task, because it {why}"));
+                        format!("row {line} may be a task or a total; rename the task, or remove the total");
+                    return Err(SpreadsheetError::Unclear(why));
                 }
                 Verdict::Task => {}
             }
         }
-        totals
+        Ok(totals)
     }
 }
 
@@ -180,6 +187,7 @@ fn judge(labels: &[Option<Label>], times: &[Option<f64>], is_linked: &[bool]) ->
                     _ if is_nested || is_sum && above.tasks > 1 => Verdict::Total,
                     Label::Mention if is_sum || leads => Verdict::Possible,
                     _ if is_sum || leads => Verdict::Total,
+                    Label::Total if time == 0.0 => Verdict::Total,
                     Label::Total if is_long => Verdict::Stale,
                     Label::Mention if !is_long => Verdict::Task,
                     Label::Total | Label::Sum | Label::Mention => Verdict::Doubtful,

@@ -11,6 +11,7 @@ mod commands;
 mod error;
 mod examples;
 mod files;
+mod spelling;
 mod table;
 mod text;
 

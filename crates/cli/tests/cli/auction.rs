@@ -22,15 +22,26 @@ fn number(line: &Value, field: &str) -> i64 {
 }
 
 #[test]
-fn capabilities_that_look_alike_get_a_warning() {
-    let warning = |can: &str, needs: &str| {
-        let agents = json!([{"name": "a", "capabilities": [can], "cost": 1}]);
-        let tasks = json!([{"name": "t", "needs": [needs], "work": 1, "value": 2}]);
-        text(&auction(&json!({"agents": agents, "tasks": tasks}).to_string(), &[]).stderr)
+fn a_capability_with_two_spellings_is_refused() {
+    let outputs = |can: &str, needs: &str| {
+        let market = json!({
+            "agents": [{"name": "a", "capabilities": [can], "cost": 1}, {"name": "b", "capabilities": [needs], "cost": 9}],
+            "tasks": [{"name": "t", "needs": [needs], "work": 1, "value": 20}],
+        });
+        let plan = json!({
+            "agents": [{"name": "a", "capabilities": [can]}, {"name": "b", "capabilities": [needs]}],
+            "tasks": [{"name": "t", "needs": [needs], "time": 1}],
+        });
+        [auction(&market.to_string(), &[]), althing(&["plan", "-"], plan.to_string().as_bytes())]
     };
-    assert!(warning("Haul", "haul").contains(r#"look alike: "Haul", "haul""#));
-    assert!(warning("code review ", "code_review").contains("look alike"));
-    assert_eq!(warning("C", "C++"), "");
+
+    for (can, needs) in [("Haul", "haul"), ("code review ", "code_review"), ("front-end", "frontend")] {
+        for output in outputs(can, needs) {
+            let said = refused(&output);
+            assert!(said.contains(&format!("{can:?} and {needs:?} look alike")), "{said}");
+        }
+    }
+    assert!(outputs("C", "C++").iter().all(|output| output.status.success()));
 }
 
 #[test]

@@ -16,6 +16,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
 use super::market::{Agent, Market, Task};
+use crate::spelling::{self, TwoSpellings};
 use crate::text::{listed, quoted};
 
 /// Each agent has a cost for each task. More of them would not fit into memory.
@@ -52,6 +53,8 @@ pub enum MarketError {
          `althing auction --help` has an example"
     )]
     NotJson,
+    #[error(transparent)]
+    Spelling(TwoSpellings),
     #[error("{place}: there are {count}, but the limit is {most}")]
     TooMany { place: &'static str, count: usize, most: usize },
     #[error("{place}: at least one is required")]
@@ -181,6 +184,7 @@ impl MarketInput {
             Some(names) => ("capabilities", names.clone()),
             None => {
                 let all: BTreeSet<_> = had().chain(self.tasks.iter().flat_map(|task| &task.needs)).collect();
+                spelling::check(all.iter().copied()).map_err(MarketError::Spelling)?;
                 ("agents[].capabilities", all.into_iter().cloned().collect())
             }
         };

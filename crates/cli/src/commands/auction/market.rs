@@ -1,13 +1,9 @@
 //! The agents and tasks of a market.
 
-use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
 use althing::Capabilities;
 use althing::contract_net::{Money, Terms};
-use althing_table::text::normalised;
-
-use crate::text::listed;
 
 /// A market, ready to be simulated or cleared.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -18,27 +14,6 @@ pub struct Market {
     pub agents: Vec<Agent>,
     /// Sorted so that each task comes after its dependencies. The first is task 0.
     pub tasks: Vec<Task>,
-}
-
-impl Market {
-    /// A warning for each group of capabilities whose names differ only in letter case, spaces, hyphens or underscores.
-    pub fn warnings(&self) -> Vec<String> {
-        let mut groups = BTreeMap::<String, Vec<String>>::new();
-        for name in &self.capabilities {
-            // Other punctuation stays, because `C`, `C#` and `C++` are different capabilities.
-            let key = normalised(name).to_lowercase().replace([' ', '-', '_'], "");
-            groups.entry(key).or_default().push(name.clone());
-        }
-        let similar = groups.into_values().filter(|names| names.len() > 1);
-        similar
-            .map(|names| {
-                format!(
-                    "these capabilities count as different ones, although they look alike: {}",
-                    listed(&names)
-                )
-            })
-            .collect()
-    }
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -131,7 +131,6 @@ impl RuleArg {
 pub fn run(args: &AuctionArgs) -> Result<Verdict, CommandError> {
     let text = files::read(&args.problem)?;
     let market = input::read(&text, args.seed).map_err(|error| files::file_error(&args.problem, error))?;
-    market.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
     let clear = |payment| {
         let clearing = clearing::clear(&market, payment);
         clearing.map_err(|error| files::file_error(&args.problem, error))

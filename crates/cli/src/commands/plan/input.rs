@@ -17,6 +17,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::problem::{MOST_AGENTS, MOST_TASKS, PlanError, PlanProblem, Team};
 use super::spreadsheet::{self, TableArgs};
+use crate::spelling;
 
 /// Options of the command line that replace fields of the file.
 #[derive(Clone, Copy, Debug, Default)]
@@ -159,6 +160,10 @@ impl PlanInput {
         }
         let ticks = self.ticks.unwrap_or(NonZeroU64::MIN.saturating_add(999));
         let (tasks, are_listed) = (self.tasks, !agents.is_empty());
+        if are_listed {
+            let needs = tasks.iter().flat_map(|task| &task.needs);
+            spelling::check(agents.iter().flat_map(|agent| &agent.capabilities).chain(needs))?;
+        }
         let checked = WrittenProject { ticks, agents, tasks }.check()?;
         let team = if are_listed {
             Some(Team::Listed(checked.agents, checked.agent_names))

@@ -12,6 +12,7 @@ use althing::coordination::schedule::{Agent, ScheduleError};
 use althing_table::json::JsonError;
 
 use super::spreadsheet::SpreadsheetError;
+use crate::spelling::TwoSpellings;
 use crate::text::one_line;
 
 pub const MOST_TASKS: usize = 100_000;
@@ -51,6 +52,8 @@ pub enum PlanError {
     Json(#[from] JsonError),
     #[error(transparent)]
     Spreadsheet(#[from] SpreadsheetError),
+    #[error(transparent)]
+    Spelling(#[from] TwoSpellings),
     #[error("{}", one_line(&.0.to_string()))]
     Tasks(#[from] TasksError),
     #[error("{}", one_line(&.0.to_string()))]

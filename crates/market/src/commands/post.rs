@@ -24,7 +24,8 @@ const EXAMPLES: &str = r#"Examples:
 
 In Markdown, the tasks are headings such as `## Task 1: Title`, or else the open checkboxes, or else the list items.
 The first line is the title, and the text below it is the input. Sections such as `Notes` and `Out of scope` are skipped,
-with a message. If a list may be either tasks or notes, nothing is posted.
+with a message. If a list may be either tasks or notes, nothing is posted. If the tasks are numbered, or the text says
+`depends on` or `blocked by`, each task waits for the one before it.
 In JSON, each task is an object with these fields, of which only `title` is needed:
   title, input (any JSON), needs, after (numbers or keys of other tasks), touches, priority, kind, price_limit, attempts,
   time_limit (seconds), key (a name of your choice: posting the same key again changes nothing)

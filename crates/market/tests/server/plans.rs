@@ -72,11 +72,19 @@ fn a_markdown_list_is_posted_and_the_rest_is_reported() {
     let plan = b"# Plan\n\n1. [x] Design\n2. **Build**\n   - in Rust\n3. Test\n";
     let (code, text) = post_file(&server, plan);
     assert!(code == Some(0) && text.starts_with("1\n2\n"), "{text}");
-    for words in ["line 1 (not part of a task): `# Plan`", "line 3 (checked off)", "no dependencies"] {
+    for words in ["line 1 (not part of a task): `# Plan`", "line 3 (checked off)", "waits for the one before"]
+    {
         assert!(text.contains(words), "{text}");
     }
     let work = server.work("ada");
     assert_eq!([&work["title"], &work["input"]], ["Build", "- in Rust"]);
+
+    // A second copy is a plan of its own.
+    assert!(post_file(&server, plan).1.starts_with("3\n4\n"));
+    let after = [1, 2, 3, 4].map(|task| server.get(&format!("/v1/tasks/{task}")).1["after"].take());
+    assert_eq!(json!(after), json!([[], [1], [], [3]]));
+    assert_eq!(server.get("/v1/tasks/2").1["state"], "waiting");
+
     let (code, text) = post_file(&server, b"Only prose.");
     assert!(code == Some(2) && text.contains("there is no task"), "{text}");
 }

@@ -9,14 +9,15 @@ use serde_json::Value;
 use super::marks::{self, Checkbox};
 use super::sections::Section;
 use super::{Plan, context, headings, lists, outline, place};
+use crate::json::TaskRef;
 use crate::service::check_task;
 use crate::wire::{Changes, NewTask};
 
 pub(super) const OUTSIDE: &str = "not part of a task";
 /// Words with which a plan says that one task waits for another.
 const ORDERING_WORDS: [&str; 4] = ["depends on", "blocked by", "after:", "(after "];
-const NO_ORDER: &str = "these tasks may run at the same time, because Markdown sets no dependencies. \
-                        To make one wait, use `althing-market edit TASK --after TASK`";
+const IN_ORDER: &str = "each task waits for the one before it, because the plan numbers its tasks or names a dependency. \
+                        To change what a task waits for, use `althing-market edit`";
 
 /// Lines that are posted or left out together.
 pub(super) struct Piece<'a> {
@@ -78,8 +79,23 @@ pub(super) fn parse(text: &str) -> Result<Plan> {
             Fate::Skipped(why) => plan.notes.extend(skipped(&lines, start..end, &why)),
         }
     }
-    plan.notes.extend((implies_order && plan.tasks.len() > 1).then(|| NO_ORDER.into()));
+    if implies_order && plan.tasks.len() > 1 {
+        chain(&mut plan.tasks);
+        plan.notes.push(IN_ORDER.into());
+    }
     Ok(plan)
+}
+
+/// Lets each task wait for the one before it. Tasks have no numbers until they are posted, so this takes keys. They are
+/// random, or the server would take the tasks of another plan for these.
+fn chain(tasks: &mut [NewTask]) {
+    let plan = fastrand::u64(..1 << 48);
+    let mut previous = None;
+    for (task, number) in tasks.iter_mut().zip(1..) {
+        task.key = Some(format!("plan-{plan:012x}-{number}").into());
+        task.after.extend(previous.map(TaskRef::Key));
+        previous = task.key.clone();
+    }
 }
 
 /// Each part of the `context` is a title with the lines below it.

@@ -32,6 +32,24 @@ fn every_style_of_list_gives_the_same_tasks() {
 }
 
 #[test]
+fn tasks_wait_for_each_other_exactly_if_the_plan_states_an_order() {
+    for (text, is_ordered) in [
+        ("1. a\n2. b\n3. c", true),
+        ("## Task 1: a\n## Task 2: b\n## Task 3: done ✅\n## Task 4: c", true),
+        ("## One\n- [ ] a\n- [ ] b (depends on a)\n## Two\n- [ ] c", true),
+        ("- a\n- b\n  Blocked by a\n- c", true),
+        ("- a\n- b\n- c", false),
+        ("## [ ] a\n## [ ] b\n## [ ] c", false),
+    ] {
+        let tasks = parse(text).expect("it is a plan").tasks;
+        let after: Vec<_> = tasks.iter().map(|task| &task.after).collect();
+        let expected =
+            if is_ordered { json!([[], [tasks[0].key], [tasks[1].key]]) } else { json!([[], [], []]) };
+        assert_eq!(json!(after), expected, "{text}");
+    }
+}
+
+#[test]
 fn lists_and_code_below_an_item_are_its_input_as_written() {
     for input in ["- x\n  - y", "```yaml\n# x\n- y\n\n7. z\n```", "{\"n\": 2.0}", "<b>x</b> &amp; \\*"] {
         for indent in ["", "  ", "   ", "\t"] {

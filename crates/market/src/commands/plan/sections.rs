@@ -10,7 +10,8 @@ const PHRASES: [(Purpose, &str); 4] = [
     (
         Purpose::Excluded,
         "out-of-scope not-in-scope non-goals nongoals not-doing won-t-do won-t-fix not-planned definition-of-done \
-         done completed finished deferred future acceptance criteria legend how-to-read rollback manual-testing",
+         done-when done completed finished deferred future acceptance exit-criteria entry-criteria \
+         completion-criteria verification-criteria criteria legend how-to-read rollback manual-testing",
     ),
     (
         Purpose::Notes,
@@ -99,8 +100,12 @@ fn is_stage(words: &[String]) -> bool {
 fn purpose(name: &str) -> Purpose {
     let name = name.split('(').next().unwrap_or_default().replace('/', " ");
     let mut words = words(&name);
-    if is_stage(&words) {
-        return Purpose::Group;
+    let fallback = if is_stage(&words) { Purpose::Group } else { Purpose::Unknown };
+    // `Phase 2: Exit criteria` is no group of tasks, but `Phase 2: Rollback` is.
+    if words.iter().any(|word| word == "criteria") {
+        words.retain(|word| !is_among(word, STAGES) && word.len() > 1);
+    } else if fallback == Purpose::Group {
+        return fallback;
     }
     words.retain(|word| !word.chars().all(char::is_numeric));
     let mut rest = format!("-{}-", words.join("-"));
@@ -114,5 +119,5 @@ fn purpose(name: &str) -> Purpose {
         }
     }
     let has_no_more = rest.split('-').all(|word| word.is_empty() || is_among(word, FILLERS));
-    found.filter(|_| has_no_more).unwrap_or(Purpose::Unknown)
+    found.filter(|_| has_no_more).unwrap_or(fallback)
 }

@@ -89,6 +89,29 @@ fn lists_that_can_only_be_tasks_need_no_boxes() {
 }
 
 #[test]
+fn criteria_are_no_tasks() {
+    let plan = |label: &str| {
+        format!("# Shop\n## Phase 1: Store\n- [ ] a\n\n{label}\n- [ ] n\n## Phase 2: Show\n- [ ] b")
+    };
+    for name in [
+        "Exit Criteria",
+        "Entry criteria",
+        "Phase 1 completion criteria",
+        "Exit criteria for phase A",
+        "Done when",
+    ] {
+        for label in [format!("### {name}"), format!("## {name}"), format!("**{name}**"), format!("{name}:")]
+        {
+            assert_eq!(tasks(&plan(&label)), ["a|", "b|"], "{label}");
+        }
+    }
+
+    for work in ["## Search criteria", "## Phase 3: Write the exit criteria", "## Exit codes"] {
+        assert_eq!(tasks(&plan(work)), ["a|", "n|", "b|"], "{work}");
+    }
+}
+
+#[test]
 fn a_list_that_may_be_tasks_or_notes_is_refused() {
     for (text, words) in [
         ("## Store\nWords.\n- New: `a.py`\n## Show\n- b", "line 3: `New: `a.py`` may be a task or a note"),

@@ -101,6 +101,8 @@ pub enum Error {
          remove the column to pool them", quoted(.name), listed(.labels)
     )]
     SeveralSeries { name: String, labels: Vec<String> },
+    #[error("line {line}: there is a null character; save the file as UTF-8, or a workbook as CSV in UTF-8")]
+    NullCharacter { line: usize },
     #[error(
         "column {} grows with k, so it may be the amount of work (weak scaling); remove it if the job is fixed",
         quoted(.name)

@@ -10,16 +10,20 @@ use crate::{Error, MAX_BYTES};
 /// Decodes UTF-8, or UTF-16 with a byte order mark. Every line end becomes `\n`.
 ///
 /// # Errors
-/// [`Error::Encoding`] if the input is not text in one of these encodings. Text has no null characters.
+/// [`Error`] if the input is not text in one of these encodings. Text has no null characters.
 pub fn decode(bytes: &[u8]) -> Result<String, Error> {
     let (text, encoding, is_malformed) = UTF_8.decode(bytes);
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
 
-    let fault = text.find(|char| char == '\0' || (is_malformed && char == char::REPLACEMENT_CHARACTER));
-    match fault {
-        Some(at) => {
-            Err(Error::Encoding { line: text[..at].matches('\n').count() + 1, encoding: encoding.name() })
-        }
+    let line_of = |char: char| text.find(char).map(|at| text[..at].matches('\n').count() + 1);
+    if is_malformed {
+        return Err(Error::Encoding {
+            line: line_of(char::REPLACEMENT_CHARACTER).unwrap_or(1),
+            encoding: encoding.name(),
+        });
+    }
+    match line_of('\0') {
+        Some(line) => Err(Error::NullCharacter { line }),
         None => Ok(text),
     }
 }

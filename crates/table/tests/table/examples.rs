@@ -138,7 +138,8 @@ fn other_encodings_are_refused_with_the_line_and_the_remedy() {
 
     for (bytes, line) in [(unmarked_utf16, 1), (windows_1252, 2), (workbook, 1)] {
         let said = read(bytes).expect_err("it is not UTF-8").to_string();
-        assert!(said.starts_with(&format!("line {line}: not valid UTF-8; save the file as UTF-8")), "{said}");
+        assert!(said.starts_with(&format!("line {line}: ")), "{said}");
+        assert!(said.contains("save the file as UTF-8"), "{said}");
     }
 }
 

@@ -36,7 +36,7 @@ pub fn read(text: &[u8], seed: u64) -> Result<Market, MarketError> {
 fn refusal(error: JsonError, text: &[u8]) -> MarketError {
     let is_other_format = match error {
         JsonError::Empty { .. } => false,
-        JsonError::Text(althing_table::Error::Encoding { .. }) => true,
+        JsonError::Text(_) => true,
         _ => !text.contains(&b'{') && serde_json::from_slice::<de::IgnoredAny>(text).is_err(),
     };
 

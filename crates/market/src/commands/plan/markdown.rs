@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use althing_table::text::quoted;
+use althing_table::text::{normalised, quoted};
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
@@ -65,7 +65,7 @@ pub(super) fn parse(text: &str) -> Result<Plan> {
         joins
     });
     let mut plan = Plan::default();
-    let lowercase = text.to_lowercase();
+    let lowercase = normalised(&text).to_lowercase();
     let mut implies_order = ORDERING_WORDS.iter().any(|words| lowercase.contains(words));
     for (Piece { lines: Range { start, end }, fate }, context) in pieces {
         match fate {

@@ -2,7 +2,7 @@
 
 use pulldown_cmark::{Event, Parser, Tag};
 
-const OPEN: [&str; 3] = ["[ ]", "[]", "☐"];
+const OPEN: [&str; 4] = ["[ ]", "[\u{a0}]", "[]", "☐"];
 const CHECKED: [&str; 4] = ["[x]", "[X]", "☑", "☒"];
 /// Editors use these for "in progress", "cancelled" or "postponed", and don't agree.
 const UNCLEAR: [&str; 4] = ["[-]", "[~]", "[/]", "[>]"];

@@ -19,6 +19,7 @@ fn every_style_of_list_gives_the_same_tasks() {
         "1. a\n\nx\n2. b",
         " 9. **a**\n    x\n10. **b**",
         "•\ta\n\u{a0}\u{a0}x\n•\u{a0}b",
+        "- [\u{a0}]\u{a0}a\n  x\n- [ ] b",
         "Plan\n\n    - a\n      x\n    - b",
         "- [ ] a\n  x\n- [x] done\n  y\n- [ ] b",
         "# Plan\n\n## One\n- a\n  x\n## Two\nWords.\n- b\n\n* * *\nAnything else?",
@@ -38,6 +39,7 @@ fn tasks_wait_for_each_other_exactly_if_the_plan_states_an_order() {
         ("## Task 1: a\n## Task 2: b\n## Task 3: done ✅\n## Task 4: c", true),
         ("## One\n- [ ] a\n- [ ] b (depends on a)\n## Two\n- [ ] c", true),
         ("- a\n- b\n  Blocked by a\n- c", true),
+        ("- a\n- b depends\u{a0}on a\n- c", true),
         ("- a\n- b\n- c", false),
         ("## [ ] a\n## [ ] b\n## [ ] c", false),
     ] {

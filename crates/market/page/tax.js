@@ -5,11 +5,9 @@ import { $, count, figure, html, verdict } from './dom.js';
 import { number, write } from './link.js';
 import { latest, Refusal } from './server.js';
 
-/** The most significant digits of a serial share, and the most decimals of its percentage. */
-const MAX_DIGITS = 3;
-const MAX_DECIMALS = 6;
-/** An end of an interval is not rounded outwards for less than this part of the last digit, which is a rounding error. */
-const TOLERANCE = 1e-6;
+/** Times that differ by less than this are equal, apart from rounding. */
+const ROUNDING = 1e-9;
+const TOO_LARGE = 'the table is too large for this page. Paste only the columns of the agents and the measured value, or run `althing fit FILE`';
 
 export default async function show(link, signal) {
   const [calculate, fit] = [latest('demo/tax', signal), latest('demo/fit', signal)];
@@ -18,18 +16,25 @@ export default async function show(link, signal) {
   const choices = () => Object.fromEntries(selects.map((it) => [it.name, it.value]));
   const settings = () => Object.fromEntries(sliders.map((it) => [it.name, it.valueAsNumber]));
 
+  const hasOwnTable = () => data.value !== data.defaultValue && data.value.trim() !== '';
+  const save = () => write('tax', { ...settings(), ...choices(), data: data.value === data.defaultValue ? '' : data.value || ' ' });
+  let model;
+  const drawModel = () => model && drawTax(model, settings().agents, hasOwnTable());
+
   async function slide() {
     for (const it of sliders) it.previousElementSibling.textContent = it.value;
-    drawTax(await calculate(settings()), settings().agents);
+    model = await calculate(settings());
+    drawModel();
   }
 
   async function paste() {
+    drawModel();
     try {
-      drawFit(await fit({ data: data.value, ...choices() }));
+      drawFit(await fit({ data: data.value, ...choices() }), hasOwnTable());
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      verdict($('peak'), 'bad', 'These measurements cannot be fitted:', `${error.message}.`);
-      for (const id of ['fit', 'coefficients', 'doubt', 'reading', 'warnings']) $(id).replaceChildren();
+      verdict($('peak'), 'bad', 'These measurements cannot be fitted:', `${error.status === 414 ? TOO_LARGE : error.message}.`);
+      for (const id of ['fit', 'coefficients', 'serial', 'reading', 'warnings']) $(id).replaceChildren();
     }
   }
 
@@ -38,16 +43,32 @@ export default async function show(link, signal) {
   for (const it of selects) it.value = [...it.options].find(({ value }) => value === link.get(it.name))?.value ?? '';
   await Promise.all([slide(), paste()]);
   $('settings').oninput = slide;
-  data.oninput = $('choices').oninput = paste;
-  const save = () => write('tax', { ...settings(), ...choices(), data: data.value === data.defaultValue ? '' : data.value || ' ' });
+  $('reset').onclick = () => {
+    for (const slider of sliders) slider.value = slider.defaultValue;
+    save();
+    return slide();
+  };
+  $('choices').oninput = paste;
+
+  // The choices belong to one table, and must not override the header of the next. Other numbers make no new table.
+  let words = wordsOf(data.value);
+  data.oninput = () => {
+    const before = words;
+    words = wordsOf(data.value);
+    if (words && words !== before) for (const select of selects) select.value = '';
+    return paste();
+  };
   addEventListener('input', save, { signal });
 }
 
-function drawTax({ teams, span }, agents) {
+const wordsOf = (table) => [...new Set(table.match(/\p{L}+/gu))].join(' ');
+
+/** Beside the visitor's own table, the sliders name no best team: they know nothing of that table. */
+function drawTax({ teams, span }, agents, hasOwnTable) {
   const { rows } = teams[agents - 1];
   // The article's formula for a hybrid team can promise more than the chain of tasks or the number of agents allows.
-  const isPossible = (time) => time + 1e-9 >= Math.max(span, rows[0].time / agents);
-  const fastest = rows.filter(({ time }) => isPossible(time)).reduce((a, b) => (b.time < a.time ? b : a)).regime;
+  const isPossible = (time) => time + ROUNDING >= Math.max(span, rows[0].time / agents);
+  const fastest = rows.filter(({ time }) => isPossible(time)).reduce((a, b) => (b.time < a.time - ROUNDING ? b : a)).regime;
   $('regimes').replaceChildren(...rows.map(({ regime, time, overhead }) => {
     if (!isPossible(time)) return figure(regime, time.toFixed(1), 'out of reach for this team', '');
     const wins = regime === fastest;
@@ -55,15 +76,16 @@ function drawTax({ teams, span }, agents) {
   }));
 
   const parallel = (team) => team.rows[1];
-  const best = teams.reduce((a, b) => (parallel(b).time < parallel(a).time ? b : a));
+  const best = teams.reduce((a, b) => (parallel(b).time < parallel(a).time - ROUNDING ? b : a));
   const [now, next] = [parallel(best), parallel(teams[best.agents])];
   const tax = next.overhead - now.overhead;
   const saved = now.time - next.time + tax;
-  const gain = saved < 1e-9
+  const gain = saved < ROUNDING
     ? `nothing, because the longest chain of tasks takes ${span.toFixed(1)} units`
     : `${saved.toFixed(2)} units of work`;
   const why = `In parallel, the work takes at least ${now.time.toFixed(1)} units of time. One more agent would add ${tax.toFixed(2)} units of coordination and save ${gain}.`;
-  verdict($('best'), 'good', `The best team has ${count(best.agents, 'agent')}.`, why);
+  if (hasOwnTable) verdict($('best'), 'quiet', 'The answer for your table is below.', 'This chart shows only the article’s model.');
+  else verdict($('best'), 'good', `The best team has ${count(best.agents, 'agent')}.`, why);
 
   const point = (team, regime = 1) => [team.agents, rows[0].time / team.rows[regime].time];
   const top = Math.max(point(best)[1], 2) * 1.25;
@@ -77,79 +99,27 @@ function drawTax({ teams, span }, agents) {
       { shape: 'line', colour: 'warn', name: 'hybrid', points: teams.map((team) => point(team, 2)) },
       { shape: 'line', colour: 'data', name: 'parallel', points: teams.map((team) => point(team)) },
       { shape: 'dots', colour: 'data', name: 'your team', points: [point(teams[agents - 1])] },
-      { shape: 'dots', colour: 'good', name: 'best team', points: [point(best)] },
+      ...(hasOwnTable ? [] : [{ shape: 'dots', colour: 'good', name: 'best team', points: [point(best)] }]),
     ],
   });
 }
 
-/** The serial share in percent, and its interval. The digits follow the rules of `althing fit`, in its `answer.rs`. */
-function serialShare(fraction, estimate) {
-  const value = 100 * fraction;
-  const decimalsOfFirstDigit = (percent) => -Math.floor(Math.log10(percent));
-  const limited = (decimals) => Math.min(Math.max(decimals, 0), MAX_DECIMALS);
-  if (!estimate) {
-    const decimals = value > 0 ? limited(decimalsOfFirstDigit(value)) : 0;
-    return [`${value.toFixed(decimals)}%`, 'these rows give no interval, so it may be far off'];
-  }
-
-  const low = Math.min(value, 100 * estimate.interval.low);
-  const high = Math.max(value, 100 * estimate.interval.high);
-  const margin = (high - low) / 2;
-  const decimals = limited(Math.min(decimalsOfFirstDigit(margin / 2), decimalsOfFirstDigit(high) + MAX_DIGITS - 1));
-  const scale = 10 ** decimals;
-  const percent = (share) => `${share.toFixed(decimals)}%`;
-  const from = Math.floor(low * scale + TOLERANCE) / scale;
-  const to = Math.ceil(high * scale - TOLERANCE) / scale;
-  return [percent(value), `${percent(from)} to ${percent(to)}`];
-}
-
-/** These replace the coefficients if the measurements do not need a cost per pair. The interval still allows for one. */
-function amdahlFigures({ work, serial_fraction: serial }, sigma, isRunTime) {
-  const alone = isRunTime ? figure('Work', rounded(work), 'time of one agent') : figure('One agent', rounded(1 / work), 'throughput');
-  const [share, interval] = serialShare(serial, sigma.estimate);
-  return [alone, figure('Serial share', share, `by Amdahl’s law; ${interval}`)];
-}
-
-/** The best whole number of agents for a law with this peak. By the law, k + 1 agents beat k exactly if k (k + 1) < peak². */
-function wholeTeam(peak) {
-  const below = Math.floor(peak);
-  return below * (below + 1) < peak * peak ? below + 1 : below;
-}
-
-/** The headline about the peak, and the sentence below it. `largest` is the largest measured team. */
-function bestTeam(peak, interval, proved, largest) {
-  // A peak far beyond the rows, which may also be infinitely far away, is no advice.
-  const isBounded = Boolean(interval?.high);
-  if (!peak || (!isBounded && peak.k > 2 * largest)) return ['These measurements show no peak.', 'Measure larger teams to look for one.'];
-
-  const headline = `Throughput ${proved ? 'peaks' : 'may peak'} at about ${count(wholeTeam(peak.k), 'agent')}.`;
-  if (!interval) return [headline, 'No interval is known.'];
-
-  const low = wholeTeam(interval.low);
-  if (!isBounded) return [headline, `With 95% confidence, the best number is ${low} or more.`];
-
-  const high = wholeTeam(interval.high);
-  return [headline, `With 95% confidence, the best number is ${low === high ? low : `${low} to ${high}`}.`];
-}
-
-function drawFit({ points, curve, lambda, sigma, kappa, peak, proved, interval, reading, notes, warnings, times, amdahl, doubt }) {
+/** The server words the best team and the serial fraction, as `althing fit` does. */
+function drawFit({ points, curve, lambda, kappa, proved, best_team: headline, serial_fraction: serial, reading, notes, warnings, times, amdahl }, isOwnTable) {
   const range = ({ low, high }) => `${rounded(low)} to ${rounded(high)}`;
   const coefficient = (name, { value, estimate }) => figure(name, rounded(value), estimate ? range(estimate.interval) : 'at its bound');
-  const serial = figure('Serial share', ...serialShare(sigma.value, sigma.estimate));
-  const figures = times
-    ? [figure('Work', rounded(times.work), 'time of one agent'), serial, figure('Coordination', rounded(times.coordination_cost), 'time per further agent')]
-    : [coefficient('One agent', lambda), serial, coefficient('Cost per pair', kappa)];
-  $('coefficients').replaceChildren(...(amdahl ? amdahlFigures(amdahl, sigma, Boolean(times)) : figures));
+  const [alone, cost] = times
+    ? [figure('Work', rounded(times.work), 'time of one agent'), figure('Coordination', rounded(times.coordination_cost), 'time per further agent')]
+    : [amdahl ? figure('One agent', rounded(1 / amdahl.work), 'throughput') : coefficient('One agent', lambda), coefficient('Cost per pair', kappa)];
+  // Amdahl's law has no cost of coordination.
+  $('coefficients').replaceChildren(alone, amdahl ? '' : cost);
+  $('serial').replaceChildren(html('b', {}, 'Serial fraction:'), ` ${serial}.`);
+
   const otherNotes = notes.filter((note) => !warnings.includes(note));
   $('reading').textContent = `${[`Read ${reading}`, ...otherNotes].join('; ')}.`;
 
-  // The doubt about the serial share belongs directly below that figure.
-  const paragraph = (warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`);
-  $('doubt').replaceChildren(...warnings.filter((warning) => warning === doubt).map(paragraph));
-  $('warnings').replaceChildren(...warnings.filter((warning) => warning !== doubt).map(paragraph));
-
-  const [headline, certainty] = bestTeam(peak, interval, proved, Math.max(...points.map(([agents]) => agents)));
-  verdict($('peak'), proved ? 'good' : 'warn', headline, certainty);
+  $('warnings').replaceChildren(...warnings.map((warning) => html('p', { class: 'verdict warn' }, `Warning: ${warning}.`)));
+  verdict($('peak'), proved ? 'good' : 'warn', headline, isOwnTable ? '' : 'This is the answer for the example table.');
 
   const edge = (side) => curve.map(([agents, { confidence }]) => [agents, confidence[side]]);
   const law = curve.map(([agents, { throughput }]) => [agents, throughput]);

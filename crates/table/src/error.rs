@@ -1,5 +1,6 @@
 //! Errors and warnings from reading a table.
 
+use crate::measurements::WORK;
 use crate::text::quoted;
 use crate::{MAX_BYTES, MAX_COLUMNS, MAX_ROWS};
 
@@ -43,9 +44,7 @@ pub enum Error {
     TooManyRows { row: usize },
     #[error("row {row}: too many columns; the limit is {MAX_COLUMNS}")]
     TooManyColumns { row: usize },
-    #[error("this is {format}, not text; export it as CSV in UTF-8")]
-    Binary { format: &'static str },
-    #[error("line {line}: not valid {encoding}; save the file as UTF-8")]
+    #[error("line {line}: not valid {encoding}; save the file as UTF-8, or a workbook as CSV in UTF-8")]
     Encoding { line: usize, encoding: &'static str },
     #[error("row {row}: a quotation mark is opened but not closed")]
     OpenQuote { row: usize },
@@ -102,6 +101,18 @@ pub enum Error {
          remove the column to pool them", quoted(.name), listed(.labels)
     )]
     SeveralSeries { name: String, labels: Vec<String> },
+    #[error("line {line}: there is a null character; save the file as UTF-8, or a workbook as CSV in UTF-8")]
+    NullCharacter { line: usize },
+    #[error(
+        "column {} grows with k, so it may be the amount of work (weak scaling); remove it if the job is fixed",
+        quoted(.name)
+    )]
+    GrowingWork { name: String },
+    #[error(
+        "column {} is per {divisor}, but k is in column {}; give the throughput of all agents together",
+        quoted(.name), quoted(.agents)
+    )]
+    PerAgent { name: String, divisor: String, agents: String },
 }
 
 impl Error {
@@ -110,6 +121,7 @@ impl Error {
         match self {
             Self::AmbiguousNumber { .. } => Some(Choice::DecimalMark),
             Self::AmbiguousMeaning { .. } => Some(Choice::Meaning),
+            Self::GrowingWork { .. } => Some(Choice::Column(WORK)),
             Self::UnknownColumn { role, .. }
             | Self::NoColumn { role, .. }
             | Self::AmbiguousColumn { role, .. }

@@ -16,6 +16,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
 use super::market::{Agent, Market, Task};
+use crate::spelling::{self, TwoSpellings};
 use crate::text::{listed, quoted};
 
 /// Each agent has a cost for each task. More of them would not fit into memory.
@@ -35,7 +36,7 @@ pub fn read(text: &[u8], seed: u64) -> Result<Market, MarketError> {
 fn refusal(error: JsonError, text: &[u8]) -> MarketError {
     let is_other_format = match error {
         JsonError::Empty { .. } => false,
-        JsonError::Text(althing_table::Error::Binary { .. }) => true,
+        JsonError::Text(_) => true,
         _ => !text.contains(&b'{') && serde_json::from_slice::<de::IgnoredAny>(text).is_err(),
     };
 
@@ -48,10 +49,12 @@ pub enum MarketError {
     #[error(transparent)]
     Json(JsonError),
     #[error(
-        "this is not JSON; `auction` reads no tables, only a JSON object with `agents` and `tasks`; \
+        "this is not JSON in UTF-8; `auction` reads no tables, only a JSON object with `agents` and `tasks`; \
          `althing auction --help` has an example"
     )]
     NotJson,
+    #[error(transparent)]
+    Spelling(TwoSpellings),
     #[error("{place}: there are {count}, but the limit is {most}")]
     TooMany { place: &'static str, count: usize, most: usize },
     #[error("{place}: at least one is required")]
@@ -181,6 +184,7 @@ impl MarketInput {
             Some(names) => ("capabilities", names.clone()),
             None => {
                 let all: BTreeSet<_> = had().chain(self.tasks.iter().flat_map(|task| &task.needs)).collect();
+                spelling::check(all.iter().copied()).map_err(MarketError::Spelling)?;
                 ("agents[].capabilities", all.into_iter().cloned().collect())
             }
         };

@@ -1,14 +1,8 @@
 //! `althing fit`: fits the universal scalability law to measurements.
 //!
-//! | file | content |
-//! |---|---|
-//! | `answer.rs` | words the best team and the serial fraction, with their intervals |
-//! | `print.rs`, `plot.rs` | show the result as tables, JSON or a picture |
-//!
-//! [`althing_table::measurements`] reads the file. `althing_table::fitted` fits the law, and warns about conclusions
-//! that the data do not support.
+//! [`althing_table::measurements`] reads the file. `althing_table::fitted` fits the law, words the answer, and warns about
+//! conclusions that the data do not support. `print.rs` and `plot.rs` show the result as tables, JSON or a picture.
 
-mod answer;
 mod plot;
 mod print;
 #[cfg(test)]
@@ -46,7 +40,7 @@ Measurements:
   8,18
 
   Give it a table in CSV or Markdown, or hyperfine's export of a parameter scan in CSV or JSON. The header
-  says which columns to read, and what was measured:
+  says which columns to read, and what was measured. If it does not, you are asked for a flag:
 
   throughput   throughput, requests/s, ops, ...   used as it is, in any unit
   time         seconds, run time, elapsed, ...    the time T of a fixed job; X = 1 / T
@@ -70,7 +64,8 @@ Statistics:
   other kinds of errors, unless the rows rule those out. With repetitions, it also contains the interval for
   the mean of each k. An F test at 5% decides whether kappa is needed. If it is not, the serial fraction
   is that of Amdahl's law, from a fit without kappa. That law counts any cost of coordination as serial work,
-  so the interval is that of sigma, and a warning follows if the law with kappa gives a much smaller fraction.
+  so the interval is that of sigma. You get a single fraction only if both ends of the interval are within a
+  factor of two of it, and otherwise the range.
 
   Warnings name conclusions that the measurements do not support. You also get one if the law misses a row
   by more than a quarter, or fits exactly: the table may have been misread.
@@ -160,6 +155,9 @@ pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
 /// The message of an error in the table, followed by what the user can do about it.
 fn with_remedy(error: &Error, bytes: &[u8], args: &FitArgs) -> String {
     let message = with_flag(error, error.choice(), FLAGS);
+    if matches!(error, Error::GrowingWork { .. }) {
+        return format!("{error}, or else name it with --work-column COLUMN");
+    }
     if !matches!(error, Error::NoColumn { role: AGENTS, .. }) {
         return message;
     }

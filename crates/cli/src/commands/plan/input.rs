@@ -17,6 +17,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::problem::{MOST_AGENTS, MOST_TASKS, PlanError, PlanProblem, Team};
 use super::spreadsheet::{self, TableArgs};
+use crate::spelling;
 
 /// Options of the command line that replace fields of the file.
 #[derive(Clone, Copy, Debug, Default)]
@@ -159,11 +160,19 @@ impl PlanInput {
         }
         let ticks = self.ticks.unwrap_or(NonZeroU64::MIN.saturating_add(999));
         let (tasks, are_listed) = (self.tasks, !agents.is_empty());
+        if are_listed {
+            let needs = tasks.iter().flat_map(|task| &task.needs);
+            spelling::check(agents.iter().flat_map(|agent| &agent.capabilities).chain(needs))?;
+        }
         let checked = WrittenProject { ticks, agents, tasks }.check()?;
         let team = if are_listed {
             Some(Team::Listed(checked.agents, checked.agent_names))
         } else {
-            count.map(Team::Alike)
+            // An agent whose window is full must be replaced, so the critical path may need one for each task.
+            let tasks = checked.task_names.len() as u32;
+            let overflows =
+                self.context.is_some_and(|context| context.window.get() / context.each.get() < tasks);
+            count.or(overflows.then(|| Count::new(tasks.min(MOST_AGENTS)).ok()).flatten()).map(Team::Alike)
         };
         let mut problem = PlanProblem::new(checked.graph, checked.task_names, ticks, team)?;
         let workload = problem.planner.workload_mut();

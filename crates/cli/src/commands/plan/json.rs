@@ -7,7 +7,7 @@ use althing::coordination::criteria::Reason;
 use althing::coordination::planner::{Bottleneck, Recommendation, Row};
 use serde_json::{Value, json};
 
-use super::answer::{batch_warning, window_warning};
+use super::answer::sampling_warning;
 use super::{Report, regime_name, why};
 use crate::error::CommandError;
 use crate::text::print_json;
@@ -15,12 +15,11 @@ use crate::text::print_json;
 impl Report<'_> {
     pub fn print_json(&self) -> Result<(), CommandError> {
         let (workload, (work, span)) = (self.problem.workload(), self.problem.work_and_span());
-        let notes: Vec<_> = self.problem.notes.iter().chain(&self.problem.caveat).collect();
         let problem = json!({
             "kind": "problem", "tasks": workload.job.tasks().get(), "agents": workload.k_max.get(),
             "work": work, "span": span, "parallelism": workload.job.load().parallelism(),
             "critical_path": self.problem.critical_path(), "price": workload.sync.price.get(),
-            "unit": self.problem.unit, "notes": notes,
+            "unit": self.problem.unit, "notes": self.problem.notes,
         });
         print_json(&problem)?;
         for row in &self.plan.rows {
@@ -63,7 +62,6 @@ impl Report<'_> {
             };
             json!({"work_as": work_as_name(it.work_as), "why": why(it), "costs": costs})
         };
-        let warnings = [window_warning(self.problem, recommendation), batch_warning(self.problem, advice)];
         json!({
             "kind": "advice", "decide": pattern_name(advice.decide), "work_as": work_as_name(advice.work_as),
             "agents": advice.point.agents.get(), "batch": advice.point.batch.get(), "fan_out": advice.fan_out,
@@ -76,7 +74,7 @@ impl Report<'_> {
                 "agents": smallest_near.agents.get(), "batch": smallest_near.batch.get(), "time": smallest_near.time,
             },
             "exhaustive": recommendation.is_exhaustive, "schedule": self.json_of_schedule(recommendation),
-            "warnings": warnings.iter().flatten().collect::<Vec<_>>(),
+            "warnings": Vec::from_iter(sampling_warning(recommendation)),
         })
     }
 

@@ -12,6 +12,7 @@ use althing::coordination::schedule::{Agent, ScheduleError};
 use althing_table::json::JsonError;
 
 use super::spreadsheet::SpreadsheetError;
+use crate::spelling::TwoSpellings;
 use crate::text::one_line;
 
 pub const MOST_TASKS: usize = 100_000;
@@ -32,8 +33,6 @@ pub struct PlanProblem {
     pub unit: Option<String>,
     /// How a table was read.
     pub notes: Vec<String>,
-    /// Sentences that say that the durations may come from the wrong column, or that predecessors may be missing.
-    pub caveat: Option<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -53,6 +52,8 @@ pub enum PlanError {
     Json(#[from] JsonError),
     #[error(transparent)]
     Spreadsheet(#[from] SpreadsheetError),
+    #[error(transparent)]
+    Spelling(#[from] TwoSpellings),
     #[error("{}", one_line(&.0.to_string()))]
     Tasks(#[from] TasksError),
     #[error("{}", one_line(&.0.to_string()))]
@@ -97,7 +98,7 @@ impl PlanProblem {
             }
             other => PlanError::Planner(other),
         })?;
-        Ok(Self { planner, task_names, agent_names, ticks, unit: None, notes: Vec::new(), caveat: None })
+        Ok(Self { planner, task_names, agent_names, ticks, unit: None, notes: Vec::new() })
     }
 
     pub const fn graph(&self) -> &TaskGraph {

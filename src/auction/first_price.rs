@@ -1,6 +1,6 @@
 //! One task in a first-price auction: the lowest bid wins and is the price.
 //!
-//! Smith 1980 and the article "Multi-Agent Coordination as Distributed Optimization" use this rule.
+//! The article "Multi-Agent Coordination as Distributed Optimization" uses this rule.
 //!
 //! **Theorem** (Vickrey 1961; Krishna, "Auction Theory", 2.3, for a buyer instead of a seller). Let `n`
 //! bidders have independent costs, uniform on `[0, 1]`, and let the reserve be 1. Then it is an

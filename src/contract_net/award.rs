@@ -40,7 +40,7 @@ pub struct Choice {
     pub price: Money,
 }
 
-/// Smith 1980: the agent with the lowest cost wins and is paid its bid. Ties go to the
+/// The agent with the lowest cost wins and is paid its bid. Ties go to the
 /// better match, then to the shorter time, then to the lower agent number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
 pub struct LowestCost;

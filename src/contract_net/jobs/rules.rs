@@ -51,13 +51,13 @@ pub trait Rules: contract_net::Rules {
         is_granted
     }
 
-    /// Smith 1980, 3: a bid describes its contractor at one moment. It stands over a rise of load only if that
+    /// [Who wins](super#who-wins): a bid describes its contractor at one moment. It stands over a rise of load only if that
     /// contractor's bids have proved not to depend on it. `slack` is then `u32::MAX`, and otherwise 0.
     fn is_current_bid(&self, change_of_load: u32, slack: u32) -> bool {
         change_of_load <= slack
     }
 
-    /// Smith 1980, 3: a contractor starts an award only if it would still do the task for the price that it has bid.
+    /// [Who wins](super#who-wins): a contractor starts an award only if it would still do the task for the price that it has bid.
     fn is_true_bid(&self, bid: Option<Money>, cost_now: Option<Money>) -> bool {
         cost_now.is_some() && cost_now <= bid
     }

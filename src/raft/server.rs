@@ -1,7 +1,7 @@
 //! A Raft server: an election and a log (paper, Figure 2).
 //!
 //! This file contains the server's state, and passes each event to the right function. The functions that
-//! handle log entries are in [`replication`](super::replication). Membership, snapshots, reads and transfers
+//! handle log entries are in `replication.rs`. Membership, snapshots, reads and transfers
 //! have their own files.
 #![doc = include_str!("hosting.md")]
 

@@ -10,7 +10,6 @@ mod checker;
 mod instances;
 #[path = "../../core/ledgers.rs"]
 mod ledgers;
-#[path = "../logs.rs"]
 mod logs;
 
 use std::error::Error;

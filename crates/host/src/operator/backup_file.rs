@@ -184,7 +184,8 @@ impl<'a> Reader<'a> {
             let part: D = self.decode(&mut decoder, &bytes)?;
             state.add_part(part.clone());
 
-            // The state may rightly equal its latest part, as after one that has only a header. Then it still has the earlier ones.
+            // Without `add_part`, the state equals its latest part. So may a correct state, if the earlier parts had only a header.
+            // But that state can still be split into those parts.
             let first = first.get_or_insert_with(|| part.clone());
             let has_earlier_parts = || {
                 state.part_after(None).as_ref() == Some(first) && parts(&state).any(|kept| kept == previous)

@@ -1,7 +1,7 @@
 //! Decides whether today's types read data as the types that wrote it did.
 //!
-//! Types are matched by where they occur, and members by their positions, so all may be renamed. A name counts only if it has
-//! moved to another position, because then a variant was inserted or removed, or fields were swapped.
+//! Types are matched by where they occur, and fields and variants by their positions, so all may be renamed.
+//! A name counts only if it has moved to another position, because then a variant was inserted or removed, or fields were swapped.
 
 use std::collections::BTreeSet;
 
@@ -24,8 +24,8 @@ enum Change {
 pub(super) fn first_change(stored: &Schema, found: &Schema) -> Option<String> {
     let mut comparison = Comparison { stored, found, agreed: BTreeSet::new() };
 
-    // This begins with the roots, which always have the same name. The other namesakes cover the log in a large checkpoint,
-    // which is traced only as writes.
+    // The comparison descends from each pair of types with the same name. The two roots are always such a pair. Further pairs are
+    // needed because a large checkpoint is written as a series of writes, so the stored root does not lead to the log's entries.
     let change = found.types.iter().enumerate().find_map(|(index, new)| {
         let is_namesake = |old: &Type| old.key.name == new.key.name && old.key.variant == new.key.variant;
         let namesakes = stored.types.iter().enumerate().filter(|(_, old)| is_namesake(old));

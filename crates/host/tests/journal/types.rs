@@ -69,12 +69,17 @@ impl<W: Value> Durable for Writes<W> {
 fn store<W: Value + Portable>(writes: &[W], in_checkpoint: usize) -> Disk {
     let disk = Disk::default();
     for (count, write) in (1..).zip(writes) {
-        let mut journal = Journal::<Writes<W>, _>::open_in(disk.clone(), NODE).unwrap().journal;
+        let mut journal =
+            Journal::<Writes<W>, _>::open_in(disk.clone(), NODE).expect("the disk is empty").journal;
         let mut group = Group::default();
-        group.push(write).unwrap();
-        journal.commit(&mut group).unwrap();
+        group.push(write).expect("the write can be encoded");
+        journal.commit(&mut group).expect("the disk works");
         if count == in_checkpoint {
-            journal.checkpoint(Writes(writes[..count].to_vec())).unwrap().write().unwrap();
+            journal
+                .checkpoint(Writes(writes[..count].to_vec()))
+                .expect("the disk works")
+                .write()
+                .expect("the disk works");
         }
     }
     disk
@@ -90,14 +95,18 @@ fn assert_refused<Old: Value + Portable, New: Value + Portable>(writes: &[Old], 
         let disk = store(writes, in_checkpoint);
         let error = read::<New>(&disk).expect_err("the types have changed").to_string();
         assert!(error.contains(words) && error.contains("raise the version"), "{error}");
-        assert_eq!(read::<Old>(&disk).unwrap(), writes, "the refusal has changed nothing");
+        assert_eq!(
+            read::<Old>(&disk).expect("the types are the same"),
+            writes,
+            "the refusal has changed nothing"
+        );
     }
 }
 
 #[track_caller]
 fn assert_reads_as<Old: Value + Portable, New: Value + Portable>(writes: &[Old], expected: &[New]) {
     for in_checkpoint in 0..=writes.len() {
-        assert_eq!(read::<New>(&store(writes, in_checkpoint)).unwrap(), expected);
+        assert_eq!(read::<New>(&store(writes, in_checkpoint)).expect("the change is harmless"), expected);
     }
 }
 

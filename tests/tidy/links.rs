@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The documents that people read as files. What `cargo doc` shows, it checks itself.
-const PAGES: [&str; 13] = [
+const PAGES: [&str; 15] = [
     "README.md",
     "ARCHITECTURE.md",
     "CHANGELOG.md",
@@ -16,7 +16,9 @@ const PAGES: [&str; 13] = [
     "crates/check/ARCHITECTURE.md",
     "examples/data/README.md",
     "examples/maelstrom/README.md",
+    "benches/extra/README.md",
     "benches/peers/README.md",
+    "benches/servers/README.md",
     "src/contract_net/front.md",
 ];
 

@@ -21,7 +21,14 @@ fn read(path: impl AsRef<Path>) -> String {
 fn pages() -> Vec<(String, String)> {
     let mut names = pages_in("docs");
     names.extend(
-        ["README.md", "CONTRIBUTING.md", "fuzz/README.md", "models/stateright/README.md"].map(str::to_owned),
+        [
+            "README.md",
+            "CONTRIBUTING.md",
+            "benches/extra/README.md",
+            "fuzz/README.md",
+            "models/stateright/README.md",
+        ]
+        .map(str::to_owned),
     );
     names.sort();
     names.into_iter().map(|name| (name.clone(), read(name))).collect()

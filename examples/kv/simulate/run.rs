@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::clients::Client;
 use crate::cluster::Cluster;
 use crate::faults::{Fault, INSIDE, MEMBERS, OUTSIDE};
-use crate::wipe::wipe_disks;
+use crate::wipe::{Forgetful, wipe_disks};
 
 const CLIENTS: i64 = 6;
 /// How many faults there are inside of servers. There are as many outside, and as many changes of the members.
@@ -42,13 +42,12 @@ type Occurrence = (Duration, Fault, usize);
 /// What tests can change about a run.
 #[derive(Clone, Copy)]
 struct Script {
-    /// Wiped disks cannot be noticed.
-    peers_forget: bool,
+    forgetful: Forgetful,
     /// The faults that can happen inside of servers, outside of them, and to the members.
     faults: [&'static [Fault]; 3],
 }
 
-const EVERYTHING: Script = Script { peers_forget: false, faults: [&INSIDE, &OUTSIDE, &MEMBERS] };
+const EVERYTHING: Script = Script { forgetful: Forgetful::Nobody, faults: [&INSIDE, &OUTSIDE, &MEMBERS] };
 
 /// Simulates a cluster.
 pub fn run(seed: u64, bug: Option<Bug>) -> Result<Outcome> {
@@ -80,7 +79,7 @@ async fn simulate(seed: u64, bug: Option<Bug>, script: Script) -> Outcome {
     };
     let last = client(CLIENTS);
     let clients: Vec<_> = (0..CLIENTS).map(|number| tokio::spawn(client(number).run())).collect();
-    let (wiped, (mut faults, ended)) = match start(&cluster, script.peers_forget, &mut random).await {
+    let (wiped, (mut faults, ended)) = match start(&cluster, script.forgetful, &mut random).await {
         Ok(wiped) => (wiped, disturb(&cluster, script.faults, begin, &mut random).await),
         Err(error) => (Vec::new(), (Vec::new(), Err(error))),
     };
@@ -97,8 +96,10 @@ async fn simulate(seed: u64, bug: Option<Bug>, script: Script) -> Outcome {
     let history = std::mem::take(&mut *history.lock().unwrap_or_else(PoisonError::into_inner));
     let problem = match (ended, recovered) {
         (Err(error), _) => Some(format!("a server cannot start or be replaced: {error}")),
-        // Servers whose logs have diverged may never answer again. What matters then is what clients saw before.
-        (Ok(()), Err(_)) if script.peers_forget => history.judge().map(|wrong| wrong.to_string()),
+        // Servers that have diverged, or that refuse each other, may never answer again. What matters then is what clients saw before.
+        (Ok(()), Err(_)) if script.forgetful != Forgetful::Nobody => {
+            history.judge().map(|wrong| wrong.to_string())
+        }
         (Ok(()), Err(_)) => {
             Some(format!("{RECOVERY:?} after the last fault, the servers still don't answer"))
         }
@@ -109,11 +110,11 @@ async fn simulate(seed: u64, bug: Option<Bug>, script: Script) -> Outcome {
 }
 
 /// Starts the servers. In one run of four, some lose their disks, and are returned.
-async fn start(cluster: &Cluster, peers_forget: bool, random: &mut Rng) -> Result<Vec<usize>> {
+async fn start(cluster: &Cluster, forgetful: Forgetful, random: &mut Rng) -> Result<Vec<usize>> {
     for server in 0..cluster.len() {
         cluster.start(server).await?;
     }
-    if random.u8(..4) == 0 { wipe_disks(cluster, peers_forget, random).await } else { Ok(Vec::new()) }
+    if random.u8(..4) == 0 { wipe_disks(cluster, forgetful, random).await } else { Ok(Vec::new()) }
 }
 
 /// Lets things go wrong. In the end, everything works again.
@@ -179,18 +180,20 @@ mod tests {
     }
 
     #[test]
-    fn a_wiped_disk_loses_writes_only_if_the_peers_forget_it() {
-        let script = |peers_forget| Script { peers_forget, faults: sized([&[]; 3], EVERYTHING.faults) };
-        let outcome =
-            |seed, peers_forget| run_with(seed, None, script(peers_forget)).expect("there is a runtime");
+    fn a_wiped_disk_loses_writes_only_if_all_peers_forget_it() {
+        let script = |forgetful| Script { forgetful, faults: sized([&[]; 3], EVERYTHING.faults) };
+        let outcome = |seed, forgetful| run_with(seed, None, script(forgetful)).expect("there is a runtime");
         let is_lost = |problem: String| problem.contains("nothing explains");
-        let mut seeds = (sized(18, 0)..).take(200);
-        let seed =
-            seeds.find(|seed| outcome(*seed, true).problem.is_some_and(is_lost)).expect("a write is lost");
+        let mut seeds = (sized(31, 0)..).take(200);
+        let seed = seeds
+            .find(|seed| outcome(*seed, Forgetful::Everybody).problem.is_some_and(is_lost))
+            .expect("a write is lost");
         println!("seed {seed} loses a write");
-        let remembering = outcome(seed, false);
-        assert!(!remembering.wiped.is_empty());
-        assert_eq!(remembering.problem, None);
+        for forgetful in [Forgetful::Nobody, Forgetful::Laggards] {
+            let remembering = outcome(seed, forgetful);
+            assert_eq!(remembering.problem, None);
+            assert!(!remembering.wiped.is_empty());
+        }
     }
 
     /// A check that never fails would show nothing.

@@ -13,9 +13,20 @@ const DISK_IDS: &str = "disk-ids";
 /// The operator asks servers at random, and each one that knows no leader takes two seconds.
 const PERSISTENCE: Duration = Duration::from_secs(120);
 
-/// Wipes a minority of the founders, and returns them. Most of the time, they first form a majority with servers that have
-/// missed writes. With `peers_forget`, those lose their disk ids, as if they had never met the others.
-pub async fn wipe_disks(cluster: &Cluster, peers_forget: bool, random: &mut Rng) -> Result<Vec<usize>> {
+/// Which of the other servers lose their disk ids, as if they had never met the wiped ones.
+#[derive(Clone, Copy, PartialEq)]
+#[cfg_attr(not(test), expect(dead_code, reason = "only tests let servers forget"))]
+pub enum Forgetful {
+    Nobody,
+    /// Those that have missed writes.
+    Laggards,
+    /// Then nobody can notice a wiped disk.
+    Everybody,
+}
+
+/// Wipes a minority of the founders, and returns them. Most of the time, they first try to form a majority with servers that
+/// have missed writes.
+pub async fn wipe_disks(cluster: &Cluster, forgetful: Forgetful, random: &mut Rng) -> Result<Vec<usize>> {
     until_all_have_met(cluster).await;
     let mut servers: Vec<_> = (0..cluster.len()).collect();
     random.shuffle(&mut servers);
@@ -34,8 +45,13 @@ pub async fn wipe_disks(cluster: &Cluster, peers_forget: bool, random: &mut Rng)
         let keeps_ids = random.bool();
         remove(cluster, *server, |name| name != DISK_IDS || !keeps_ids)?;
     }
-    for server in behind.iter().filter(|_| peers_forget) {
-        remove(cluster, *server, |name| name == DISK_IDS)?;
+    let without_ids = match forgetful {
+        Forgetful::Nobody => Vec::new(),
+        Forgetful::Laggards => behind.to_vec(),
+        Forgetful::Everybody => [behind, intact].concat(),
+    };
+    for server in without_ids {
+        remove(cluster, server, |name| name == DISK_IDS)?;
     }
     for group in [[wiped, behind].concat(), intact.to_vec()] {
         for server in group {
@@ -43,7 +59,7 @@ pub async fn wipe_disks(cluster: &Cluster, peers_forget: bool, random: &mut Rng)
         }
         sleep(Duration::from_millis(random.u64(1_000..2_000))).await;
     }
-    for server in wiped.iter().filter(|_| !peers_forget) {
+    for server in wiped.iter().filter(|_| forgetful == Forgetful::Nobody) {
         let node = cluster.node(*server).context("it was started")?;
         ensure!(node.status().await.is_err(), "server {server} has lost its disk, but goes on");
         cluster.change_members(true, Some(*server), PERSISTENCE, random).await?;

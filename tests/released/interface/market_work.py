@@ -65,8 +65,8 @@ def work(program: Path) -> Facts:
     run(program, ["post", "--title", "goal", "--kind", "fix", "--priority", "1"])
     yield exit_code(program, "work --name ada --bid fix=20,match=90,time=5min --until-idle --", "sh", "-c", AGENT)
     yield from of_json("work's input -> ", json.loads(Path("work.json").read_text()))
-    for attempt in json.loads(run(program, ["tasks", "1", "--json"]).stdout)["history"]:
-        yield f"work's attempt {attempt['token']}: {attempt['outcome']} at a cost of {attempt.get('cost')}"
+    for number, attempt in enumerate(json.loads(run(program, ["tasks", "1", "--json"]).stdout)["history"], 1):
+        yield f"work's attempt {number}: {attempt['outcome']} at a cost of {attempt.get('cost')}"
     # Which files, notes and steps a report lists depends on timing. The schema has their fields.
     yield from (fact for fact in output(program, "report --json --plan run.json") if "[]" not in fact)
     yield f"report --plan: exports {len(json.loads(Path('run.json').read_text())['tasks']) > 0}"
@@ -95,8 +95,8 @@ def coding_clients(program: Path) -> Facts:
         script = ["sh", "-c", CLIENT, name, *map(json.dumps, printed)]
         yield exit_code(program, f"work --client {name} --until-idle --", *script)
         yield from of_json(f"{name}'s input -> ", json.loads(Path("work.json").read_text()))
-        for attempt in read_task(program, name)["history"]:
-            yield f"{name}'s attempt {attempt['token']}: {attempt['outcome']} at a cost of {attempt.get('cost')}"
+        for number, attempt in enumerate(read_task(program, name)["history"], 1):
+            yield f"{name}'s attempt {number}: {attempt['outcome']} at a cost of {attempt.get('cost')}"
 
 
 def setup(program: Path) -> Facts:
@@ -126,9 +126,11 @@ def merge_with_cost(program: Path, address: str) -> Facts:
         yield f"worktree --setup: prepares the checkout {(worktree / 'prepared').is_file()}"
         (worktree / "added").write_text("changed")
         yield exit_code(program, f"merge --cost 7 --check {check}", *more)
-    for attempt in read_task(program, "2")["history"]:
-        yield f"merge's attempt {attempt['token']}: {attempt['outcome']} at a cost of {attempt.get('cost')}"
-    yield f"merge: keeps failed work under its ref {bool(git('for-each-ref', 'refs/althing/unmerged/2-1-*'))}"
+    history = read_task(program, "2")["history"]
+    for number, attempt in enumerate(history, 1):
+        yield f"merge's attempt {number}: {attempt['outcome']} at a cost of {attempt.get('cost')}"
+    refs = git("for-each-ref", f"refs/althing/unmerged/2-{history[0]['token']}-*")
+    yield f"merge: keeps failed work under its ref {bool(refs)}"
 
 
 def deleted_branch(program: Path) -> Facts:

@@ -37,7 +37,7 @@ def losses(notes: Notes, tasks: Mapping[int, Any]) -> Iterator[str]:
     """Acknowledged tasks and results that the list lacks.
 
     >>> notes = Notes({"a": 1}, [Award(1, 1, "ada", 3, 0, 1, paid=3)])
-    >>> done = {"key": "a", "state": "done", "agent": "ada", "price": 3, "attempt": 1}
+    >>> done = {"key": "a", "state": "done", "agent": "ada", "price": 3}
     >>> list(losses(notes, {1: done}))
     []
     >>> next(losses(notes, {}))
@@ -55,8 +55,9 @@ def losses(notes: Notes, tasks: Mapping[int, Any]) -> Iterator[str]:
         yield "the list has a key twice"
     for award in notes.awards:
         task = tasks.get(award.task, {})
-        found = [task.get(name) for name in ("state", "agent", "attempt", "price")]
-        if award.paid is not None and found != ["done", award.agent, award.token, award.paid]:
+        # The list shows no token. The result names it, and is compared when all tasks have ended.
+        found = [task.get(name) for name in ("state", "agent", "price")]
+        if award.paid is not None and found != ["done", award.agent, award.paid]:
             yield f"a result is lost: {award}, {task}"
 
 

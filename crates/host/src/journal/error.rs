@@ -88,7 +88,7 @@ pub enum Error {
         /// What the decoder says.
         source: postcard::Error,
     },
-    /// The file was written with other types under the same version, so this program would misread it.
+    /// The stored types have changed, but the data's version has not, so this program would misread the file.
     #[error(
         "{file} was written with other types: {change}. Undo that change, or raise the version of the data and convert it with \
          `Migrations`"

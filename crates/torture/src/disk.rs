@@ -27,7 +27,7 @@ pub enum Kind {
     Real,
     /// Changes stay in the memory of the process until they are synced. Some reach the files earlier, in any order.
     Forgetful,
-    /// A bug: like `Forgetful`, but a sync only finishes what the previous one has promised.
+    /// A bug: like `Forgetful`, but a sync of a journal segment only finishes what the previous one has promised.
     Hasty,
 }
 
@@ -77,8 +77,11 @@ impl Disk {
         })
     }
 
-    fn file(&self, file: File) -> OpenFile {
-        OpenFile { kind: self.kind, file, changes: Vec::new(), promised: 0, random: Rng::new() }
+    fn file(&self, name: &str, file: File) -> OpenFile {
+        // A server that has lost another file refuses to start. That would end the run before the judge sees a lost write.
+        let is_spared = self.kind == Kind::Hasty && !name.contains(".journal");
+        let kind = if is_spared { Kind::Forgetful } else { self.kind };
+        OpenFile { kind, file, changes: Vec::new(), promised: 0, random: Rng::new() }
     }
 }
 
@@ -99,12 +102,12 @@ impl Storage for Disk {
         let unnamed = self.path.join(format!("{name}{UNNAMED}"));
         let file = File::options().read(true).write(true).create(true).truncate(true).open(&unnamed)?;
         self.change(Change::Create(unnamed, name.to_string()))?;
-        Ok(self.file(file))
+        Ok(self.file(name, file))
     }
 
     fn open(&self, name: &str) -> io::Result<OpenFile> {
         self.write_back(&mut self.changes())?;
-        Ok(self.file(self.folder.open(name)?))
+        Ok(self.file(name, self.folder.open(name)?))
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {

@@ -176,7 +176,8 @@ impl Round<'_> {
     async fn compare_disks(&self) -> Result<TaskList> {
         loop {
             self.cluster.kill(self.cluster.servers())?;
-            let lists = replicas::lists(self.cluster)?;
+            let lists = replicas::lists(self.cluster)
+                .map_err(|error| self.wrong(format!("a server has left an unreadable folder: {error:#}")))?;
             self.cluster.run_all()?;
             match lists {
                 Some(mut lists) if lists.iter().all(|list| *list == lists[0]) => return Ok(lists.remove(0)),

@@ -5,7 +5,8 @@ use std::{env, fs};
 
 use super::program::Program;
 
-/// The folder in a git directory that holds the default folders. Below it, they have the same paths as in the checkout.
+/// The folder in a git directory that holds the default folders. Below it, they have the same paths as in the checkout. A linked
+/// worktree appends its own name to this one.
 const IN_GIT_DIRECTORY: &str = "althing-servers";
 
 /// [`Program::DATA`] if that exists, or outside a git checkout. Otherwise, a folder that `git clean` and `git stash` cannot reach.
@@ -45,5 +46,11 @@ fn shelter() -> Option<PathBuf> {
         directory = top.join(fs::read_to_string(directory).ok()?.strip_prefix("gitdir: ")?.trim_end());
     }
     let below = here.strip_prefix(top).ok()?;
+
+    // `git worktree remove` and `prune` delete a linked worktree's own git directory, but not the common one.
+    if let Ok(common) = fs::read_to_string(directory.join("commondir")) {
+        let name = format!("{IN_GIT_DIRECTORY}-{}", directory.file_name()?.display());
+        return Some(directory.join(common.trim_end()).canonicalize().ok()?.join(name).join(below));
+    }
     directory.is_dir().then(|| directory.join(IN_GIT_DIRECTORY).join(below))
 }

@@ -49,6 +49,9 @@ fn git_cannot_clean_or_stash_a_new_default_folder() {
         assert_eq!(post_in(&folder, &[]), "2", "{place}");
     }
 
+    sh(&parent.path().join("top"), "git worktree remove ../linked; git worktree add -q ../linked");
+    assert_eq!(post_in(&parent.path().join("linked"), &[]), "3", "a list outlasts its worktree");
+
     let greeting =
         sh(&parent.path().join("top"), r#"timeout 3 "$MARKET" serve --listen 127.0.0.1:0 | sed 2q"#);
     assert!(greeting.ends_with("top/.git/althing-servers/althing-data"), "{greeting}");
@@ -82,7 +85,9 @@ fn without_its_folder_a_server_confirms_nothing_but_can_be_read_and_backed_up() 
             "was deleted",
         );
     }
-    assert_refused(server.post("/v1/work", &json!({ "agent": "ada" })), 503, "was deleted");
+    let (status, answer) = server.post("/v1/work", &json!({ "agent": "ada" }));
+    assert!(!answer.to_string().contains("Try again"), "no repetition can succeed: {answer}");
+    assert_refused((status, answer), 503, "was deleted");
     assert_eq!(server.get("/v1/tasks").1["tasks"].as_array().map(Vec::len), Some(1));
     sh(&folder, &format!(r#""$MARKET" backup saved --url http://{}"#, server.address));
     assert!(server.stop().0);

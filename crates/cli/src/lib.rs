@@ -69,7 +69,7 @@ enum Command {
 }
 
 /// The newest release in the changelog. It is not the package's version: `docs/project/compatibility.md` says why.
-const RELEASE: &str = "0.10.0";
+const RELEASE: &str = "0.11.0";
 
 /// Runs the command that the arguments of the process ask for, and returns its exit code.
 pub fn main() -> ExitCode {

@@ -17,7 +17,7 @@ use crate::program::Program;
 use crate::{signals, status, voter};
 
 /// The newest release that this program includes.
-const RELEASE: &str = "0.10.0";
+const RELEASE: &str = "0.11.0";
 const MAX_ID: i64 = NodeId::LIMIT as i64 - 1;
 
 const GUIDE: &str = "\

@@ -2,7 +2,7 @@ use althing::task_market::server::VERSION;
 use althing_host::operator::Program;
 
 /// The newest release in the changelog. It is not the package's version: `docs/project/compatibility.md` says why.
-pub(crate) const RELEASE: &str = "0.10.0";
+pub(crate) const RELEASE: &str = "0.11.0";
 
 /// This program, as the host's flags and commands name it.
 pub(crate) struct AlthingMarket;

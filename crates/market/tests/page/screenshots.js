@@ -5,11 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { launch, ROOT, Server, shown } from './harness.js';
 
 const LINKS = {
+  // This comes first, because the running task stretches the timeline with every second.
+  tasks: 'tasks?task=5',
   break: 'break?at=11900',
   election: 'election?do=6000.write.0_9000.cut.0_10000.write.0&at=19500',
   market: 'market?do=1.slow.1_21.slow.1&at=15000',
   tax: 'tax',
-  tasks: 'tasks?task=5',
 };
 const desktop = { viewport: { width: 1280, height: 400 } };
 const others = { '-dark': { ...desktop, colorScheme: 'dark' }, '-phone': { viewport: { width: 360, height: 740 } } };

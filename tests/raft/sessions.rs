@@ -163,6 +163,12 @@ fn a_table_of_clients_that_chose_their_ids_loads() {
     assert_eq!(sessions.apply(id(70), 6, || 701), Ok(701));
 }
 
+#[test]
+fn an_id_survives_as_bytes() {
+    let bytes = [1, 2, 3, 4, 5, 6, 7, 8];
+    assert_eq!(ClientId::from_bytes(bytes).to_bytes(), bytes);
+}
+
 fn copied(sessions: &Sessions<u32>) -> Sessions<u32> {
     let text = serde_json::to_string(sessions).expect("the table can be serialized");
     serde_json::from_str(&text).expect("the table can be deserialized")

@@ -2,7 +2,7 @@
 
 use althing::hosted::{Hosted, Report, Status};
 use althing::raft::{self, Membership};
-use althing::replicated::{Config, Disk, Input, Message, Output, Replicated, Timer};
+use althing::replicated::{Config, Disk, Input, Message, Output, Refusal, Replicated, Timer};
 use althing::{Event, NodeSet, Op};
 use althing_test_support::cluster::{Cluster, node, nodes};
 
@@ -82,4 +82,22 @@ fn the_compacted_disk_holds_even_the_writes_that_are_not_committed() {
     assert_eq!(servers[0].committed(), Some(Keys::of([7])));
     assert_eq!(servers[0].latest(), Some(Keys::of([7, 8])));
     assert_eq!(Some(servers[0].compacted()), Disk::restored(Keys::of([7, 8]), node(0)));
+}
+
+#[test]
+fn the_host_sets_the_version_unless_the_user_has() {
+    let members = Membership::new(nodes(&[0]), NodeSet::EMPTY).expect("there is a voter");
+    let config = Config::<KeySet>::new(raft::Config::new(node(0), members), ());
+    let with_version = |version| config.clone().with_version(version);
+
+    assert_eq!(Replica::with_state_version(config.clone(), 2), with_version(2));
+    assert_eq!(Replica::with_state_version(with_version(0), 2), with_version(0));
+}
+
+#[test]
+fn a_missing_add_part_is_a_programming_error_and_another_version_is_not() {
+    let error = |why| Replica::programming_error(&Output::Refused(raft::Request::Message(node(1)), why));
+
+    assert!(error(Refusal::AddPartMissing).is_some_and(|text| text.contains("add_part")));
+    assert_eq!(error(Refusal::OtherVersion { ours: 1, theirs: 0 }), None);
 }

@@ -1,6 +1,7 @@
 //! What agents and those who post tasks can rely on.
 
 use std::io::{BufRead, BufReader};
+use std::net::Shutdown;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -119,8 +120,9 @@ fn an_agent_that_stops_waiting_gets_nothing() {
     for round in 1..=10 {
         let waiting = json!({ "agent": "gone", "wait": 60, "id": round }).to_string();
         let connection = server.open(&["POST", "/v1/work"], &waiting);
-        // With luck, the server gets the task before it notices.
-        drop(connection);
+        // With luck, the server gets the task before it notices. A drop might not close the connection, because a child of
+        // another test has a copy of it between its fork and its exec.
+        connection.shutdown(Shutdown::Both).expect("it is connected");
         let posted = server.must("/v1/tasks", &json!({ "title": "a", "attempts": 100 }));
         let work = server.work("here");
         assert_eq!(work["task"], posted["tasks"][0]);

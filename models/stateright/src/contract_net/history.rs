@@ -121,8 +121,11 @@ impl History {
                 message: Message::Cancel { task, epoch } | Message::ReportAck { task, epoch, .. },
             } => {
                 if let Some(status) = self.awards.get_mut(&Award { task, epoch, holder: to }) {
-                    status.is_cancelled |=
-                        disk.ledger.task(task).is_some_and(|record| record.phase == Phase::Cancelled);
+                    status.is_cancelled |= match disk.ledger.task(task) {
+                        Some(record) => record.phase == Phase::Cancelled,
+                        // The task is forgotten. Only a cancellation can have ended it while its holder still had it.
+                        None => status.lease.is_some() && !status.is_returned,
+                    };
                 }
             }
             // A lease that begins now outlasts all earlier ones, even if a restart has reset its claim.

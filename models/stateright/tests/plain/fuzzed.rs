@@ -41,3 +41,11 @@ fn constant_settings(clusters: &[impl Debug]) -> Vec<String> {
     }
     values.into_iter().filter(|(_, values)| values.len() == 1).map(|(name, _)| name).collect()
 }
+
+/// In this run, the manager forgets a cancelled task, and only then tells its holder, who declines while it still stops.
+#[test]
+fn a_task_that_is_cancelled_and_forgotten_raises_no_false_alarm() {
+    for (number, system) in (0_u8..).zip(clusters::contract_net(contract_net::Published)) {
+        assert_eq!(check::fuzz(&system, &[number, 152, 255, 0, 41]), Ok(()));
+    }
+}

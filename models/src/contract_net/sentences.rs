@@ -100,8 +100,8 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ),
     (
         "BestWins",
-        "The cheapest bidder wins, unless it has failed at the task more often than another member or has no \
-         slot to spare for older tasks; ties go to the better match or the lower id, and batches are exempt.",
+        "Outside a batch, the best bid by cost, then capability match, then id wins, unless its bidder has failed \
+         at the task more often than another member, or older tasks may need all its free slots.",
     ),
     (
         "WaitingIsFree",
@@ -110,8 +110,8 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ),
     (
         "OldestFirst",
-        "A task takes neither a resource nor the last free slot from an older task that is announced, unless \
-         a pass, a silent or departed contractor or a still older task has cost that one its turn.",
+        "No award takes a resource or the last free slot that an older, announced task needs, until a \
+         contractor passes on that task, falls silent or leaves, or an even older task is awarded.",
     ),
     (
         "LeastFailedWins",

@@ -84,8 +84,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "LastAttemptIsProtected",
-        "While a contractor is there that has never failed, passed or bid late, the last attempt at a job that has \
-         failed goes to none that has failed at it, has joined since a session died at it, or has failed twice in a row.",
+        "Unless a job is suspected of a crash, or every contractor has failed, passed or bid late, a failed job's last \
+         attempt avoids each contractor that has failed at it, joined since it killed a session, or failed twice in a row.",
     ),
     (
         "SessionsEndForCause",

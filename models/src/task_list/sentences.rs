@@ -19,8 +19,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "CheapestWins",
-        "The cheapest eligible agent gets a task, at its own bid or the second price as configured; the \
-         task's previous holder comes after all other agents, and after two declines they may take turns.",
+        "A task goes to the cheapest eligible agent at the configured price, and to its previous holder only if \
+         no other agent is eligible; after two declines, the agents may take turns instead.",
     ),
     (
         "AttemptsEnd",

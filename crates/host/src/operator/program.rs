@@ -12,7 +12,7 @@ pub trait Program: 'static {
     /// Its version, as `status` shows it.
     const VERSION: &'static str;
     /// The default folder for its data. In a git checkout, a new one is created below `.git/althing-servers` instead, where
-    /// `git clean` cannot delete it.
+    /// `git clean` cannot delete it. A linked worktree appends its own name to `althing-servers`.
     const DATA: &'static str;
     /// The command that starts a server.
     const SERVE: &'static str = Self::NAME;

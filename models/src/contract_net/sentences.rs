@@ -100,8 +100,8 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ),
     (
         "BestWins",
-        "Outside a batch, the best bid by cost, then capability match, then id wins, unless its bidder has failed \
-         at the task more often than another member, or older tasks may need all its free slots.",
+        "Outside a window, the cheapest bidder wins, unless it has failed at the task more often than another \
+         member, or older tasks may need all its free slots; ties go to the better match or the lower id.",
     ),
     (
         "WaitingIsFree",
@@ -110,7 +110,7 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ),
     (
         "OldestFirst",
-        "No award takes a resource or the last free slot that an older, announced task needs, until a \
+        "No award takes a resource or the team's last free slot that an older, announced task needs, until any \
          contractor passes on that task, falls silent or leaves, or an even older task is awarded.",
     ),
     (

@@ -84,8 +84,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "LastAttemptIsProtected",
-        "Unless a job is suspected of a crash, or every contractor has failed, passed or bid late, a failed job's last \
-         attempt avoids each contractor that has failed at it, joined since it killed a session, or failed twice in a row.",
+        "A failed job's last attempt avoids contractors that have failed at it, joined after a session died at it, or failed \
+         twice in a row, unless all have failed, passed or bid late, or another job's lease has expired.",
     ),
     (
         "SessionsEndForCause",

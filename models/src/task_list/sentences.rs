@@ -19,7 +19,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "CheapestWins",
-        "A task goes to the cheapest eligible agent at the configured price, and to its previous holder only if \
+        "A task goes to the cheapest eligible agent at the first or second price, and to its previous holder only if \
          no other agent is eligible; after two declines, the agents may take turns instead.",
     ),
     (

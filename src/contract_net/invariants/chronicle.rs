@@ -421,6 +421,9 @@ where
         self.hosts.observe(step);
         match step.cause {
             Cause::Restart => self.restarts(step.node, step.before.manager().is_some()),
+            // A search may skip a step that changes nothing, so the record must not depend on it.
+            Cause::Event(Event::Message { message: Message::Refuse { .. }, .. })
+                if step.before == step.after => {}
             Cause::Event(Event::Message { from, message }) => {
                 if let Some(manager) = step.before.manager() {
                     self.hears(manager, *from, message);

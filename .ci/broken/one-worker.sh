@@ -25,7 +25,7 @@ notices failure-reported-before-stop one-worker/contractor 'nothing justifies `e
 notices award-below-the-floor one-worker/contractor store/fence-never-falls $net_rules "task >= floor" \
     "task.get().saturating_add(1) >= floor.get()"
 notices floor-drops-its-own-task one-worker/contractor store/fence-never-falls src/contract_net/promises/mod.rs \
-    "*oldest.key() < floor" "*oldest.key() < floor || *oldest.key() == floor && oldest.get().settled"
+    "self.floor.max(floor)" "self.floor.max(TaskId::new(floor.get().saturating_sub(1)))"
 
 # The manager's lease begins after each claim that it grants, and the task stays with the holder until that lease ends.
 notices claims-compared-without-restarts one-worker/manager grant/lease-has-restarted $tenure "*running < claim" \

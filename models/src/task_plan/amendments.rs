@@ -3,10 +3,13 @@
 use std::collections::BTreeSet;
 
 use althing::contract_net::TaskId;
-use althing::task_market::server::{Action, Edit, Rejection};
+use althing::task_market::server::{Action, Edit, Exceeded, Rejection};
 use althing::task_market::{Answer, Posting, Request, TaskRef, Text};
 
 use super::facts::{Task, Tasks, Turn};
+
+/// No task in a list with `full=1` counts more than this towards the list's limit.
+const MAX_TASK_BYTES: u64 = 2_800;
 
 /// What a poster decides about a task.
 #[derive(PartialEq)]
@@ -68,7 +71,18 @@ pub(super) fn posted_as_asked(turn: &Turn<'_>) -> bool {
     if lacks_dependency(turn.before, postings) {
         return turn.writes_nothing() && turn.is_refused();
     }
+    if is_refused_as_full(turn, postings) {
+        return turn.writes_nothing();
+    }
     are_added(turn, postings)
+}
+
+/// Whether the answer says that the list is full, and the new tasks may indeed need more room than is left.
+fn is_refused_as_full(turn: &Turn<'_>, postings: &[Posting]) -> bool {
+    let Some(answer) = turn.answer() else { return false };
+    let (Some(Exceeded::Bytes), Some(usage)) = (answer.exceeded(), answer.usage()) else { return false };
+    let room = usage.limits.bytes.saturating_sub(usage.total());
+    room < MAX_TASK_BYTES * new_ones(turn.before, postings).count() as u64
 }
 
 fn has_cycle(postings: &[Posting]) -> bool {

@@ -49,7 +49,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "PostedAsAsked",
         "A batch of tasks in any order is added as posted, unless its dependencies are cyclic, unknown or \
-         failed; known keys change nothing and are reported truthfully.",
+         failed, or the list is full; known keys change nothing and are reported truthfully.",
     ),
     (
         "DependenciesFirst",

@@ -132,7 +132,7 @@ impl<T: Relabel + Ord> Relabel for BTreeSet<T> {
     }
 }
 
-impl<A: smallvec::Array<Item: Relabel>> Relabel for smallvec::SmallVec<A> {
+impl<T: Relabel, const INLINE: usize> Relabel for smallvec::SmallVec<T, INLINE> {
     fn relabel(&self, renaming: &Renaming) -> Self {
         self.iter().map(|value| value.relabel(renaming)).collect()
     }

@@ -26,7 +26,7 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
-      - run: rustup toolchain install 1.95 --profile minimal --no-self-update
-      - run: rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal --no-self-update
+      - run: rustup default 1.100
       - run: cargo run -p althing-stateright
       - run: cargo test -p althing-tests

@@ -44,7 +44,7 @@ jobs:
     timeout-minutes: ${{ inputs.timeout-minutes }}
     container:
       # The oldest supported Rust, on Debian 12. The scripts run as root there, and so install the packages that they need.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The tests kill processes, whose orphans need a process 1 that reaps them.
       options: --init ${{ inputs.container-options }}
     steps:
@@ -53,7 +53,7 @@ jobs:
           fetch-depth: 0 # Some parts build earlier releases.
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
       - run: |
           git config --global --add safe.directory "$PWD"
           rustup component add clippy rustfmt

@@ -30,7 +30,7 @@ use althing::coordination::usl::fit;
 use althing::coordination::{Count, NonNegative, OutOfDomain, Positive};
 use althing_test_support::sized;
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 fn random() -> ChaCha8Rng {

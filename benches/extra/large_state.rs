@@ -21,7 +21,7 @@ use althing::replicated::{Config, Input, Inputs, Limits, Message, Replicated, Ti
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Outbox, Persistent};
 use althing_test_support::cluster::{Cluster, on_output};
 use imbl::OrdMap;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use clock::thread_time;

@@ -4,7 +4,7 @@
 The servers and their workers are real processes on loopback, and take turns. The tables go to standard output, and
 progress to standard error. README.md has the method.
 
-You need Linux, a C compiler, Node.js 20, beanstalkd and Redis (apt-get install beanstalkd redis-server).
+You need Linux, a C compiler, Node.js 26, beanstalkd and Redis (apt-get install beanstalkd redis-server).
 
 examples:
   %(prog)s                                   all parts, in about ten minutes after the build

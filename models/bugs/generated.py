@@ -108,7 +108,7 @@ def generate(root: Path, scopes: list[Scope]) -> list[Mutant]:
     """Lists the mutants, numbered from 1. Equal changes in one function get the suffixes #2, #3 and so on."""
     command = ["cargo", "mutants", "--list", "--json", "--no-config", "--no-shuffle", "--package=althing"]
     command += [f"--file={scope.folder}/**" for scope in scopes]
-    listing = subprocess.run(command, cwd=root, capture_output=True, text=True)
+    listing = subprocess.run(command, cwd=root, check=False, capture_output=True, text=True)
     if listing.returncode:
         raise Failure(f"{listing.stderr}cannot list the mutants; this needs `cargo install cargo-mutants`")
     mutants: list[Mutant] = []
@@ -191,7 +191,7 @@ def unviable(copy: Path, target: Path) -> set[int]:
     """The numbers of the mutants in which the compiler reports errors. Empty only if the copy compiles."""
     command = ["cargo", "check", "-p", "althing", "--features=arbitrary", "--message-format=json"]
     env = {**os.environ, "CARGO_TARGET_DIR": str(target), "RUSTFLAGS": "--cap-lints=allow"}
-    check = subprocess.run(command, cwd=copy, env=env, capture_output=True, text=True)
+    check = subprocess.run(command, cwd=copy, env=env, check=False, capture_output=True, text=True)
     messages = [json.loads(line).get("message") for line in check.stdout.splitlines()]
     errors = [message for message in messages if message and message["level"] == "error"]
     spans = [span for error in errors for span in error["spans"] if span["is_primary"]]

@@ -85,7 +85,7 @@ def compile_tests(copy: Path, target: Path, programs: set[str]) -> dict[str, str
     command += ["--package=althing", "--package=althing-tests", "--features=althing/arbitrary"]
     command += ["--lib" if program == "lib" else f"--test={program}" for program in sorted(programs)]
     env = {**os.environ, "CARGO_TARGET_DIR": str(target), "RUSTFLAGS": "--cap-lints=allow"}
-    cargo = subprocess.run(command, cwd=copy, env=env, stdout=subprocess.PIPE, text=True)
+    cargo = subprocess.run(command, cwd=copy, env=env, check=False, stdout=subprocess.PIPE, text=True)
     if cargo.returncode:
         raise Failure("the tests cannot be built")
 

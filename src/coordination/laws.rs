@@ -3,6 +3,8 @@
 //! A speed-up is the time of one agent divided by the time of `k` agents. Every function accepts any valid
 //! argument, and is O(1) unless it says otherwise.
 
+use core::f64::consts::EULER_GAMMA;
+
 use crate::coordination::numbers::{Agents, Count, Fraction, NonNegative, OutOfDomain, Positive};
 
 /// Amdahl's law (1967): the speed-up of `k` agents if the fraction `p` of the work can run in parallel,
@@ -249,14 +251,13 @@ pub fn longest_first_ratio(k: Agents) -> f64 {
 /// It lies between `ln(k + 1)` and `1 + ln k`. In `tests/coordination`, simulated barriers of 1, 2, 5 and 20
 /// agents agree with it within 3%.
 pub fn harmonic(k: Count) -> f64 {
-    const EULER: f64 = 0.577_215_664_901_532_9;
     if k.get() <= SUMMED {
         // Add the smallest terms first, to lose less to rounding.
         return (1..=k.get()).rev().map(|i| 1.0 / f64::from(i)).sum();
     }
     // The Euler-Maclaurin series. The terms left out add up to less than 1/(252 k^6).
     let (k, square) = (k.real(), k.real() * k.real());
-    libm::log(k) + EULER + 1.0 / (2.0 * k) - 1.0 / (12.0 * square) + 1.0 / (120.0 * square * square)
+    libm::log(k) + EULER_GAMMA + 1.0 / (2.0 * k) - 1.0 / (12.0 * square) + 1.0 / (120.0 * square * square)
 }
 
 /// Up to here, [`harmonic`] adds up the terms. Beyond, the error of its series is below 1e-17.

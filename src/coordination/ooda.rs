@@ -15,7 +15,7 @@
 
 use alloc::collections::BTreeMap;
 
-use rand::Rng;
+use rand::{Rng, RngExt};
 
 use crate::coordination::lambert;
 use crate::coordination::numbers::{Count, Positive};

@@ -7,7 +7,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec;
 use alloc::vec::Vec;
 
-use rand::Rng;
+use rand::{Rng, RngExt};
 
 use crate::coordination::numbers::{Count, NonNegative, Positive};
 

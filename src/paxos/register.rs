@@ -54,7 +54,7 @@ pub struct State<V> {
     pub value: Option<V>,
     /// The latest change that each node has made. If its proposer tries again, it finds the change here, even if others have
     /// changed the value since.
-    pub changes: SmallVec<[Ballot; 5]>,
+    pub changes: SmallVec<Ballot, 5>,
 }
 
 impl<V: Value> Proposal for Change<V> {

@@ -54,7 +54,7 @@ impl Command for alloc::vec::Vec<u8> {
 }
 
 /// A list of commands. A single one needs no allocation.
-pub type Commands<T> = SmallVec<[T; 1]>;
+pub type Commands<T> = SmallVec<T, 1>;
 
 /// Consecutive entries of one kind and term.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Relabel)]

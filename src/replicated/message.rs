@@ -63,7 +63,7 @@ pub struct Offer {
 }
 
 /// Inputs for the machine. A single one needs no allocation.
-pub type Inputs<I> = SmallVec<[I; 1]>;
+pub type Inputs<I> = SmallVec<I, 1>;
 
 /// Requests from the host.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

@@ -1,6 +1,6 @@
 //! Random numbers that are the same in every run, and means with their standard errors.
 
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 pub(crate) struct Random(pub(crate) ChaCha8Rng);

@@ -3,7 +3,7 @@
 use althing_check::history::{Call, Specification, Verdict, judge, judge_by_key};
 use althing_test_support::sized;
 use proptest::prelude::*;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use Request::{Add, Get, Set};

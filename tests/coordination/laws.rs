@@ -1,7 +1,7 @@
 use althing::coordination::laws::*;
 use althing::coordination::{Count, Fraction};
 use proptest::prelude::*;
-use rand::Rng;
+use rand::RngExt;
 
 use crate::support::*;
 

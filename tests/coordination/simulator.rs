@@ -5,7 +5,7 @@ use althing::coordination::sync_cost::{Shape, equal_tasks};
 use althing::coordination::{Count, NonNegative};
 use althing_test_support::sized;
 use proptest::prelude::*;
-use rand::RngCore;
+use rand::TryRng;
 
 use crate::support::*;
 
@@ -270,17 +270,20 @@ fn a_barrier_waits_for_its_straggler() {
 /// A random number generator that always returns the same number.
 struct Always(u64);
 
-impl RngCore for Always {
-    fn next_u32(&mut self) -> u32 {
-        self.0 as u32
+impl TryRng for Always {
+    type Error = !;
+
+    fn try_next_u32(&mut self) -> Result<u32, !> {
+        Ok(self.0 as u32)
     }
 
-    fn next_u64(&mut self) -> u64 {
-        self.0
+    fn try_next_u64(&mut self) -> Result<u64, !> {
+        Ok(self.0)
     }
 
-    fn fill_bytes(&mut self, bytes: &mut [u8]) {
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), !> {
         bytes.fill(self.0 as u8);
+        Ok(())
     }
 }
 

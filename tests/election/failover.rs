@@ -8,7 +8,7 @@ use althing::raft::leadership::{Config, Disk, Input, Leadership, Output, Timer};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 use althing_test_support::sized;
 use proptest::prelude::*;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 /// A winner's wait, which is one and a half leases.

@@ -7,7 +7,7 @@ use althing::raft::election::invariants::{Elections, pre_vote_earned};
 use althing::raft::election::{Ballot, Config, Election, Message, Term, Timer};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 const STEPS: usize = 400;

@@ -10,7 +10,7 @@ use althing::contract_net::jobs::session::Input;
 use althing::contract_net::jobs::{JobState, ManagerInput};
 use althing_test_support::sized;
 use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::net::{Net, Node};

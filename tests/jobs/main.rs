@@ -17,7 +17,7 @@ use althing::Machine;
 use althing::contract_net::jobs::session::Input;
 use althing_test_support::sized;
 use net::{Net, Node};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 #[test]

@@ -7,7 +7,7 @@ use althing::NodeId;
 use althing::contract_net::jobs::ManagerInput;
 use althing::contract_net::jobs::session::Input;
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::net::{HOUR, Net, Node, size};

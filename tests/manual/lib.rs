@@ -1,5 +1,8 @@
 //! Runs the Rust in these pages as doctests. `tests/tidy/blocks.rs` covers the other pages of the guide.
 
+// Only tests need the kit. `tests/check/Cargo.toml` says why it is an ordinary dependency.
+use althing_check as _;
+
 #[cfg(doctest)]
 #[doc = include_str!("../../README.md")]
 struct Readme;

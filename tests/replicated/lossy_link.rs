@@ -7,7 +7,7 @@ use althing::replicated::{Config, Input, Limits, Message, Replicated, Timer};
 use althing::{Event, NodeSet};
 use althing_test_support::cluster::Cluster;
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::keys::KeySet;

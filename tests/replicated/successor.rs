@@ -8,7 +8,7 @@ use althing::replicated::{Config, Input, Replicated, Timer};
 use althing::{Event, NodeSet};
 use althing_test_support::cluster::{Cluster, node, nodes};
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::keys::KeySet;

@@ -9,7 +9,7 @@ use althing::contract_net::{Epoch, TaskId};
 use althing::task_market::server::{Change, Options, Request, State, VERSION, Write};
 use althing::task_market::{Answer, Ask, Holding, Posting, TaskList};
 use althing::{Durable, NodeId, NodeSet};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::encoding::{assert_reversible, bytes};

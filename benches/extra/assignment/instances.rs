@@ -2,7 +2,7 @@
 
 use althing::auction::AssignmentProblem;
 use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 /// The distribution of the costs.

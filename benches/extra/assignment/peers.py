@@ -16,7 +16,7 @@ import pathlib
 import subprocess
 import sys
 
-PINNED = ["numpy==2.4.6", "scipy==1.17.1", "ortools==9.15.6755", "lap==0.5.13"]
+PINNED = ["numpy==2.4.6", "scipy==1.17.1", "ortools==9.15.6755", "lap==0.5.14"]
 FOLDER = pathlib.Path(__file__).resolve().parents[3] / "target" / "assignment"
 SOLVERS = ["scipy", "lap", "ortools"]
 LIMIT = 120  # Seconds for one process.

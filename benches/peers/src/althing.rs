@@ -15,7 +15,7 @@ use althing::raft::{
 };
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
 use bytes::Bytes;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use crate::cluster::{App, Commands, MESSAGE_LIMIT, Post, Server};
 
@@ -165,7 +165,7 @@ pub struct Beside {
 }
 
 /// A list of blocks, usually with one element.
-type Blocks = SmallVec<[Block; 1]>;
+type Blocks = SmallVec<Block, 1>;
 
 impl Beside {
     /// The blocks with entries after `after` and up to `through`, each with the range of these entries.
@@ -183,7 +183,7 @@ impl Beside {
     /// identify them.
     fn take(&mut self, term: Term, after: Index, count: usize) -> Blocks {
         if let Some(block) = self.proposed.pop_front() {
-            return smallvec![block];
+            return Blocks::inline([block]);
         }
         loop {
             let (of, prev, blocks) =
@@ -253,7 +253,7 @@ impl Keeper for Beside {
                 let mut before = *after;
                 let blocks = match batch {
                     Batch::Commands(commands) => self.take(*term, before, commands.len()),
-                    Batch::Noop | Batch::Change(_) => smallvec![Block::OWN],
+                    Batch::Noop | Batch::Change(_) => Blocks::inline([Block::OWN]),
                 };
                 for block in blocks {
                     let next = before.plus(block.count as u64);

@@ -66,7 +66,8 @@ const HAPPENINGS = {
 /** Tells a step, given its server before and after. */
 export function tell(line, before, after, repeated) {
   const [who, [kind, event]] = [name(line.node), variant(line.input)];
-  let [note, sentence] = ['', ''];
+  let note = '';
+  let sentence;
   if (event?.message) {
     const { words, term } = message(event.message.message);
     const verb = kind === 'lose' ? 'never gets' : repeated ? 'once more gets' : 'gets';

@@ -97,7 +97,7 @@ def errors(copy: Path, package: str) -> set[tuple[str, int]]:
     """The files and lines at which the compiler reports errors, with the features that the plain models need."""
     features = ["--features=raft,contract-net-core"] if package == "althing" else []
     command = ["cargo", "check", "-p", package, "--no-default-features", *features, "--message-format=json"]
-    output = subprocess.run(command, cwd=copy, capture_output=True, text=True).stdout
+    output = subprocess.run(command, cwd=copy, check=False, capture_output=True, text=True).stdout
 
     messages = [json.loads(line).get("message") for line in output.splitlines()]
     spans = [span for message in messages if message and message["level"] == "error" for span in message["spans"]]
@@ -105,7 +105,7 @@ def errors(copy: Path, package: str) -> set[tuple[str, int]]:
 
 
 def must_fail(copy: Path, arguments: list[str], pattern: str) -> None:
-    result = subprocess.run(["cargo", *arguments], cwd=copy, capture_output=True, text=True)
+    result = subprocess.run(["cargo", *arguments], cwd=copy, check=False, capture_output=True, text=True)
     output = result.stdout + result.stderr
     if result.returncode == 0 or not re.search(pattern, output, re.DOTALL) or "could not compile" in output:
         sys.exit(f"{output[-5000:]}\n`cargo {' '.join(arguments)}` must fail with `{pattern}`")

@@ -13,8 +13,8 @@
 //!
 //! **Not promised.** Truthful bids: an agent that knows it is being tried may bid accordingly.
 
-use rand::Rng;
 use rand::distr::OpenClosed01;
+use rand::{Rng, RngExt};
 
 use crate::auction::cost_model::finite::{Finite, InvalidInput};
 use crate::auction::cost_model::normal::Normal;

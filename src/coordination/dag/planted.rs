@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
-use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
+use rand::{Rng, RngExt};
 
 use crate::coordination::dag::{Edge, Task, TaskGraph};
 use crate::coordination::schedule::{Bounds, Placement, Schedule};

@@ -166,7 +166,7 @@ pub(super) fn quantile(degrees_of_freedom: usize) -> Option<f64> {
 pub(super) fn choose(rows: usize, full: &Solution, amdahl: &Solution) -> Choice {
     let (degrees_of_freedom, gain) = ((rows - full.free_count()) as f64, amdahl.ssr - full.ssr);
     let f = (gain.max(0.0) / (full.ssr / degrees_of_freedom)).min(f64::MAX);
-    let f = if gain > 0.0 { Some(f).filter(|_| full.ssr > 0.0) } else { Some(0.0) };
+    let f = if gain > 0.0 { (full.ssr > 0.0).then_some(f) } else { Some(0.0) };
     let tail = |f| Some(FisherSnedecor::new(1.0, degrees_of_freedom).ok()?.sf(f));
     let p = f.map_or(Some(0.0), tail).unwrap_or(1.0);
     let model = if p < MISS { Model::Usl } else { Model::Amdahl };
@@ -190,5 +190,5 @@ pub(super) fn r_squared(points: &[Point], ssr: f64) -> Option<f64> {
     let mean = points.iter().map(|point| point.throughput * weight(point) / weights).sum::<f64>();
     let from_mean = points.iter().map(|point| (point.throughput - mean) / point.noise);
     let total: f64 = from_mean.map(|it| it * it).sum();
-    Some(1.0 - ssr / total).filter(|_| total > 0.0 && total.is_finite())
+    (total > 0.0 && total.is_finite()).then_some(1.0 - ssr / total)
 }

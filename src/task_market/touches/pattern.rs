@@ -194,7 +194,7 @@ impl Pattern {
     }
 
     /// Compared with an absolute path, a relative one may begin anywhere.
-    fn segments(&self, is_mixed: bool) -> SmallVec<[&str; 12]> {
+    fn segments(&self, is_mixed: bool) -> SmallVec<&str, 12> {
         let root = (is_mixed && !self.is_absolute()).then_some(ANY);
         root.into_iter().chain(self.text.split('/').filter(|segment| !segment.is_empty())).collect()
     }

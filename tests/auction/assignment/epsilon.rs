@@ -4,7 +4,7 @@ use althing::auction::AssignmentProblem;
 use althing::auction::epsilon::{self, Auction, Step};
 use althing_test_support::sized;
 use proptest::prelude::*;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::assignment::instances::{Class, Plain, plain, seeded};

@@ -2,7 +2,7 @@
 
 use althing::auction::AssignmentProblem;
 use proptest::prelude::*;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 /// A problem whose parts are public: rows of costs, with `None` where an agent cannot do the task.

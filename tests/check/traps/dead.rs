@@ -3,7 +3,7 @@
 use althing_check::Network;
 use althing_check::walk::Walk;
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::*;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use althing::coordination::dag::planted::{Planted, Shape, ShapeError, planted};
 use althing::coordination::schedule::{Agent, Bounds, Priority, heft, list, verify};
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 /// A random graph with up to 300 tasks.

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use althing::coordination::usl::{Interval, Model, ThroughputLaw, fit};
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::usl::{agents, coefficients, law};

@@ -3,7 +3,7 @@
 use althing::coordination::usl::{FitError, Model, fit, fit_proportional};
 use althing_test_support::sized;
 use proptest::prelude::*;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::usl::{RAYTRACER, SPECSDM91, SYNTHETIC, agents, close, coefficients, law, read, ssr, tails};

@@ -2,7 +2,7 @@
 
 use althing_test_support::sized;
 use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::failures::judge_failures;

@@ -3,7 +3,7 @@
 use std::num::NonZeroU32;
 
 use rand::seq::IndexedRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 /// A task of this size takes longer to transfer than a tenth of a lease.

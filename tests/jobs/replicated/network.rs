@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use althing::NodeId;
 use althing::contract_net::jobs::JobManager;
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 pub(super) type Message = althing::replicated::Message<JobManager>;

@@ -14,7 +14,7 @@ use althing::raft::{self, LogWrite, Membership};
 use althing::replicated::{self, Limits, Output, Outsider, Replicated, Rules, Write, outsider};
 use althing::{Event, Machine, NodeId, NodeSet, Op};
 use rand::seq::IteratorRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::judge::{Judge, Law};

@@ -3,7 +3,7 @@
 
 use althing::raft::{Input, Timer};
 use althing::{Event, NodeId};
-use rand::Rng;
+use rand::RngExt;
 
 use super::host::Server;
 use super::run::Run;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use althing::Durable;
 use althing::raft::{Config, Disk, Index, Lease, Position, Raft, Timer, Write};
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use super::lease::{self, Missing};

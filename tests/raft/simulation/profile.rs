@@ -2,7 +2,7 @@
 
 use althing::raft::{Config, Limits, Membership, Options};
 use althing::{NodeId, NodeSet};
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use super::lease::{Leases, Missing};

@@ -1,6 +1,6 @@
 //! Shorthand for random draws.
 
-use rand::Rng;
+use rand::{Rng, RngExt};
 
 pub(crate) trait Draw: Rng {
     /// True with a chance of `chance` in a thousand.

@@ -3,7 +3,7 @@
 use althing::raft::election::Role;
 use althing::raft::{Index, Input, Membership};
 use althing::{Event, NodeId, NodeSet};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::counts::{Counts, What};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
 
 use althing::raft::{Index, Input, LogWrite, Message, Output, Request, Timer, Write, election};
 use althing::{Event, Machine, NodeId, NodeSet, Op, Outbox};
-use rand::Rng;
+use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use super::counts::{Counts, What};

@@ -152,7 +152,7 @@ class Rolling:
 
         def run(command: str, *arguments: str) -> str:
             words = [str(self.old), command, "--url", self.cluster.urls, *arguments]
-            ended = subprocess.run(words, capture_output=True, text=True, timeout=TIMEOUT)
+            ended = subprocess.run(words, check=False, capture_output=True, text=True, timeout=TIMEOUT)
             expect(ended.returncode == 0, f"the old `{command}` fails: {ended.stderr}")
             return ended.stdout
 

@@ -9,7 +9,7 @@ use althing::contract_net::{BidId, Money, TaskId};
 use althing::task_market::server::{self, Action, Options, Until};
 use althing::task_market::{Ask, Config, Posting, Request, TaskRef};
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::bench::{Bench, lowest_bid};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use althing::task_market::server::Options;
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::bench::{Bench, START, bid, learnt, lowest_bid};

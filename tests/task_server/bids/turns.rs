@@ -6,7 +6,7 @@ use althing::task_market::server::{self, Limits, Options};
 use althing::task_market::{Config, Request};
 use althing_test_support::sized;
 use rand::seq::SliceRandom;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::bench::{Bench, learnt, lowest_bid};

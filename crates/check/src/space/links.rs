@@ -22,7 +22,7 @@ use crate::space::state::{Action, Fate, State};
 use crate::space::transition::Effect;
 
 /// The messages and resets in flight, as copies 0. They are sorted by link, and within a link by age.
-pub(crate) type Flight = SmallVec<[u32; 6]>;
+pub(crate) type Flight = SmallVec<u32, 6>;
 
 /// A receiver and a sender.
 pub(super) type Link = (NodeId, NodeId);
@@ -89,7 +89,7 @@ impl Space {
     }
 
     pub(super) fn marked_flight(&self, network: &Messages) -> Flight {
-        let mut slots: SmallVec<[_; 16]> = network.iter().map(|copy| self.slot(copy)).collect();
+        let mut slots: SmallVec<_, 16> = network.iter().map(|copy| self.slot(copy)).collect();
         slots.sort_unstable();
         slots.iter().map(|slot| slot.entry).collect()
     }

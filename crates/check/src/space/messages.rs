@@ -16,15 +16,10 @@ const INLINE: usize = 6;
 pub(crate) const BITS: u32 = u64::BITS;
 
 /// A set of messages, by number. Its last word is never 0.
-#[derive(PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, serde::Serialize, serde::Deserialize)]
-pub(crate) struct Messages(SmallVec<[u64; INLINE]>);
-
-impl Clone for Messages {
-    /// Copies all words at once. The derived version would copy them one by one.
-    fn clone(&self) -> Self {
-        Self(SmallVec::from_slice(&self.0))
-    }
-}
+#[derive(
+    Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, serde::Serialize, serde::Deserialize,
+)]
+pub(crate) struct Messages(SmallVec<u64, INLINE>);
 
 impl Messages {
     /// The words that are not 0, each with its index.
@@ -65,7 +60,7 @@ impl Messages {
 
     /// Replaces each message by another. `of_word` returns the replacements for the messages of a word.
     pub(crate) fn map<F: Fn(u32) -> u32>(&self, of_word: impl Fn(usize) -> F) -> Self {
-        let mut mapped = Self(SmallVec::from_elem(0, self.0.len()));
+        let mut mapped = Self(std::iter::repeat_n(0, self.0.len()).collect());
         for (word, bits) in self.words() {
             let becomes = of_word(word);
             numbers(word, bits).for_each(|message| mapped.insert(becomes(message)));
@@ -126,7 +121,7 @@ impl Messages {
             old.get(word).unwrap_or(&0) & !removed | added
         });
         let len = words[..len].iter().rposition(|word| *word != 0).map_or(0, |last| last + 1);
-        Self(SmallVec::from_buf_and_len(words, len))
+        Self(SmallVec::inline_with_length(words, len))
     }
 
     #[cold]
@@ -162,7 +157,7 @@ impl FromIterator<u32> for Messages {
 
 /// Messages to remove from a set, and then messages to add to it, by word.
 #[derive(Default)]
-pub(crate) struct Change(SmallVec<[(u64, u64); INLINE]>);
+pub(crate) struct Change(SmallVec<(u64, u64), INLINE>);
 
 impl Change {
     pub(crate) fn remove(&mut self, word: usize, bits: u64) {

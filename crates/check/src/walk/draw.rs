@@ -73,7 +73,7 @@ mod tests {
     /// Users have saved seeds with releases that used that crate.
     #[test]
     fn a_seed_gives_the_same_numbers_as_with_rand_chacha() {
-        use rand::{RngCore, SeedableRng};
+        use rand::{Rng, SeedableRng};
         for seed in (0..20).chain([u64::MAX]) {
             for purpose in [Purpose::Choices, Purpose::Bounds, Purpose::Phases] {
                 let mut released = rand_chacha::ChaCha8Rng::seed_from_u64(seed);

@@ -1,7 +1,7 @@
 //! `althing fit` begins with the best team, and says how certain that team and the serial fraction are.
 
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value;
 

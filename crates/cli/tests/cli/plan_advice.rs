@@ -3,7 +3,7 @@
 use althing::coordination::simulator::{self, Running, Syncs, Task};
 use althing::coordination::{Count, NonNegative, Positive};
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 

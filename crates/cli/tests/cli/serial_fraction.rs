@@ -2,7 +2,7 @@
 
 use althing_test_support::sized;
 use proptest::prelude::*;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use crate::command::{althing, lines, number, printed};

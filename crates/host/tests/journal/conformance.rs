@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind};
 use althing_host::journal::simulated::Disk;
 use althing_host::journal::storage::{Folder, Storage, StoredFile};
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{Rng, RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 /// Few names and handles, so that operations often meet on one file.

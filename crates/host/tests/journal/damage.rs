@@ -6,7 +6,7 @@ use althing_host::journal::simulated::Disk;
 use althing_host::journal::storage::{Storage, StoredFile};
 use althing_host::journal::{Dropped, Error};
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{History, group, open};

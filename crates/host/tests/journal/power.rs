@@ -7,7 +7,7 @@ use std::io::ErrorKind;
 use althing_host::journal::Error;
 use althing_host::journal::simulated::{Disk, Fault};
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{Rng, RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{History, group, open};

@@ -7,7 +7,7 @@ use althing_host::journal::simulated::Disk;
 use althing_host::network::simulated::Wires;
 use althing_host::node::Node;
 use althing_test_support::sized;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep};

@@ -45,6 +45,7 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
         Some(concat(durable, seen.as_deref().unwrap_or(ops)))
     }
 
+    #[expect(clippy::needless_range_loop, reason = "iterator adapters would be compiled for each machine")]
     fn life(&self, cell: &Cell<M>, ops: &[Op<M>]) -> Life {
         for bound in 0..self.constraints.len() {
             if !self.constraints[bound](&cell.machine, ops) {

@@ -6,7 +6,7 @@ use smallvec::SmallVec;
 
 /// Entries, sorted by queue and then by age. In each queue, the optional ones come first.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
-pub(super) struct Inbox(SmallVec<[Entry; 6]>);
+pub(super) struct Inbox(SmallVec<Entry, 6>);
 
 /// From the highest bits down: the flag [`OPTIONAL`], one more than the sender if links are ordered, and a message.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -78,9 +78,9 @@ impl Inbox {
     /// The inbox after an entry has arrived. The older ones of its queue must have arrived too, and the newer ones cannot have.
     pub(super) fn after(&self, place: usize) -> Self {
         let places = self.places(self.0[place].queue());
-        let mut entries = SmallVec::from_slice(&self.0[..places.start]);
+        let mut entries = SmallVec::from(&self.0[..places.start]);
         entries.extend(self.0[place + 1..places.end].iter().map(|entry| Entry(entry.0 & !OPTIONAL)));
-        entries.extend_from_slice(&self.0[places.end..]);
+        entries.extend(&self.0[places.end..]);
         Self(entries)
     }
 }

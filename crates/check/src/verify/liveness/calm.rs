@@ -43,7 +43,7 @@ pub(super) struct Calm {
     pub(super) cells: [u32; MAX_NODES],
     /// For each armed timer, how many ticks ago it was armed. Node by node, in the order of their
     /// timers.
-    ages: SmallVec<[u8; 16]>,
+    ages: SmallVec<u8, 16>,
     /// The messages in flight, by number. Unless links are ordered, they are in ascending order.
     pub(super) flight: Flight,
     /// The node that is first: its timers may be shorter. It is chosen when the messages from before have arrived.
@@ -171,10 +171,10 @@ pub(super) fn may_be_down(space: &Space) -> NodeSet {
 /// Which nodes may run after faults have ended, the largest sets first. One that is in an outage then stays down.
 fn up_sets<'a>(space: &'a Space, cells: &[u32]) -> impl Iterator<Item = NodeSet> + use<'a> {
     let offline = space.offline(cells);
-    let mut sets: SmallVec<[NodeSet; 8]> = SmallVec::from_slice(&[space.nodes()]);
+    let mut sets: SmallVec<NodeSet, 8> = SmallVec::inline([space.nodes()]);
     for node in may_be_down(space) {
         let may_lose_one = |up: &NodeSet| space.nodes().len() - up.len() < space.settings.max_down;
-        let without: SmallVec<[_; 8]> =
+        let without: SmallVec<_, 8> =
             sets.iter().copied().filter(may_lose_one).map(|up| up.without(node)).collect();
         sets.extend(without);
     }
@@ -315,16 +315,16 @@ fn after(space: &Space, mut state: Calm, stimulus: u32) -> Calm {
     let earlier = state.up.iter().filter(|other| *other < node);
     let start: usize = earlier.map(|other| timers(space, &state.cells, state.up, other).len()).sum();
     let [old, new] = [before, outcome.after].map(|cell| &calm_cell(space, cell).timers);
-    let ages: SmallVec<[u8; 4]> = new
+    let ages: SmallVec<u8, 4> = new
         .iter()
         .map(|timer| match old.iter().position(|other| other.stimulus == timer.stimulus) {
             Some(place) if !armed.contains(&timer.stimulus) => state.ages[start + place],
             Some(_) | None => 0,
         })
         .collect();
-    let mut others: SmallVec<[u8; 16]> = SmallVec::from_slice(&state.ages[..start]);
-    others.extend_from_slice(&ages);
-    others.extend_from_slice(&state.ages[start + old.len()..]);
+    let mut others: SmallVec<u8, 16> = SmallVec::from(&state.ages[..start]);
+    others.extend(&ages);
+    others.extend(&state.ages[start + old.len()..]);
     state.ages = others;
     state.cells[node.index()] = outcome.after;
     if space.is_ordered() {

@@ -8,7 +8,7 @@ use althing::Capabilities;
 use althing::contract_net::plan::{self, PlanError};
 use althing::contract_net::{Money, Ratio, TaskId, Terms};
 use althing_table::json::{self, JsonError};
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{self, MapAccess, SeqAccess, Unexpected, Visitor};

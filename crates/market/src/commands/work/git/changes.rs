@@ -49,7 +49,8 @@ impl Git {
                 object: next()?,
             })
         };
-        items.chunks_exact(2).map(|pair| parse(pair).context("cannot read git's list of changes")).collect()
+        let (pairs, _) = items.as_chunks::<2>();
+        pairs.iter().map(|pair| parse(pair).context("cannot read git's list of changes")).collect()
     }
 
     /// The paths that `git diff-tree` lists.

@@ -157,7 +157,7 @@ impl Timer {
 pub struct Stateless;
 
 impl Durable for Stateless {
-    type Write = core::convert::Infallible;
+    type Write = !;
 
     fn apply(&mut self, write: &Self::Write) {
         match *write {}

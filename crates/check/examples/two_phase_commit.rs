@@ -10,7 +10,6 @@
 //! cargo run --release -p althing-check --example two_phase_commit -- --broken
 //! ```
 
-use std::convert::Infallible;
 use std::process::ExitCode;
 
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Outbox, Persistent};
@@ -109,10 +108,10 @@ struct Participant<const HASTY: bool> {
 impl<const HASTY: bool> Machine for Participant<HASTY> {
     type Config = Config;
     type Durable = State;
-    type Input = Infallible;
+    type Input = !;
     type Message = Message;
     type Timer = Patience;
-    type Output = Infallible;
+    type Output = !;
 
     fn restart(config: Config, disk: State, out: &mut Outbox<Self>) -> Self {
         let participant = Self { config, state: Persistent::restored(disk), prepared: NodeSet::EMPTY };

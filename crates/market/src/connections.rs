@@ -1,6 +1,5 @@
 //! Accepts connections, and serves each one until it ends or the server stops.
 
-use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -122,8 +121,7 @@ async fn answer(
         server.max_buf_size(HEAD).keep_alive(!connection.is_reserve);
         let service = service_fn(|request| {
             connection.head_bytes.store(0, Relaxed);
-            respond(request, &site, visitor, Exchange::new(connection.clone()).into())
-                .map(Ok::<_, Infallible>)
+            respond(request, &site, visitor, Exchange::new(connection.clone()).into()).map(Ok::<_, !>)
         });
         let mut serving = std::pin::pin!(server.serve_connection(TokioIo::new(&mut stream), service));
         tokio::select! {

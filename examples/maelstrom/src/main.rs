@@ -12,7 +12,6 @@
 mod store;
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::io::{BufRead, Write, stdin, stdout};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -138,7 +137,7 @@ struct Host {
     /// What is not in the journal yet.
     group: Group<WriteOf<Replica>>,
     /// When each timer expires.
-    timers: BTreeMap<Timer<Infallible>, Instant>,
+    timers: BTreeMap<Timer<!>, Instant>,
     leader: Option<NodeId>,
     /// Requests that the replica on this node has not answered yet, by their numbers.
     waiting: BTreeMap<u64, Message>,

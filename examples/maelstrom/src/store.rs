@@ -1,7 +1,6 @@
 //! The store, written as if it ran alone. Its requests and answers are those of Maelstrom.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 
 use althing::raft::Command;
 use althing::{Durable, Event, Machine, Outbox, Persistent};
@@ -87,7 +86,7 @@ impl Machine for Store {
     type Config = ();
     type Durable = Table;
     type Message = ();
-    type Timer = Infallible;
+    type Timer = !;
     type Input = (u64, Request); // The number of the request, and the request.
     type Output = (u64, Answer); // The same number, and the answer.
 

@@ -46,7 +46,7 @@ pub(super) const MUTANTS: &[Mutant] = &[
     ),
 ];
 
-/// A worker whose runs can be saved. Its own type of writes, `Infallible`, has no encoding.
+/// A worker whose runs can be saved. Its own type of writes, `!`, has no encoding.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(super) struct Traced<R>(Worker<R>);
 

@@ -1,6 +1,5 @@
 //! A client of etcd's election service. The field numbers are those of its `v3election.proto` and `rpc.proto`.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
@@ -60,7 +59,7 @@ impl Session {
     }
 }
 
-async fn keep_alive(server: String, lease: u64, seconds: u64) -> Result<Infallible> {
+async fn keep_alive(server: String, lease: u64, seconds: u64) -> Result<!> {
     let mut grpc = Grpc::connect(&server).await?;
     let headers = headers(&server, "/etcdserverpb.Lease/LeaseKeepAlive");
     let period = Duration::from_millis((seconds * 1_000 / 3 + 1).next_multiple_of(RENEWAL_POLL_MILLIS));

@@ -24,7 +24,6 @@ pub(crate) mod towards;
 pub(crate) mod watch;
 mod ways;
 
-use std::convert::Infallible;
 use std::fmt::Debug;
 
 use parking_lot::Mutex;
@@ -76,7 +75,7 @@ pub(crate) fn search_until<G: Graph>(
     let (ways, limit) = level.watch(|| levels(&level, is_enough));
     let (progress, cut) = (level.progress(), level.cut(limit.or(Some(Cut::Interrupt))));
     let way = |place| {
-        let Ok(way) = way(graph, place, |level, number| Ok::<_, Infallible>(ways[level][number]));
+        let Ok(way) = way(graph, place, |level, number| Ok::<_, !>(ways[level][number]));
         way
     };
     Exploration {

@@ -18,7 +18,6 @@ mod searches;
 mod standstill;
 pub(crate) mod vacuity;
 
-use std::convert::Infallible;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::{Duration, Instant};
 
@@ -237,7 +236,7 @@ pub(crate) fn verify_up_to(space: &Space, max_states: usize, limits: &Limits) ->
 }
 
 fn verify_with(space: &Space, limits: &Limits, explore: fn(Verifier<'_>) -> Findings) -> Findings {
-    let Ok(findings) = try_verify_with(space, limits, |verifier| Ok::<_, Infallible>(explore(verifier)));
+    let Ok(findings) = try_verify_with(space, limits, |verifier| Ok::<_, !>(explore(verifier)));
     findings
 }
 

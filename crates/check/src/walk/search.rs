@@ -1,7 +1,6 @@
 //! Looks for a violation at random.
 
 use std::collections::HashSet;
-use std::convert::Infallible;
 use std::hash::BuildHasher;
 use std::time::Duration;
 
@@ -47,7 +46,7 @@ impl Space {
                     break;
                 }
             }
-            Ok::<_, Infallible>(sample.conclude(violation))
+            Ok::<_, !>(sample.conclude(violation))
         });
         findings
     }

@@ -1,6 +1,5 @@
 //! The settings of a contractor, and its start.
 
-use std::convert::Infallible;
 use std::future::pending;
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
@@ -107,7 +106,7 @@ impl Contractor {
         self,
         bid: impl FnMut(&T) -> Option<u64>,
         work: impl FnMut(T, Lease) -> F,
-    ) -> Result<Infallible, Error>
+    ) -> Result<!, Error>
     where
         T: Portable,
         R: Portable + PartialEq,

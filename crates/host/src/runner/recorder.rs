@@ -17,7 +17,7 @@ use crate::{log, private_files};
 const ENOUGH: usize = 1 << 20;
 
 /// A machine that can be recorded: everything about it can be written as JSON. If it has no timers, name them with an empty
-/// enum, because `Infallible` cannot be written.
+/// enum, because the type `!` cannot be written.
 pub trait Recordable:
     Machine<
         Config: Serialize,

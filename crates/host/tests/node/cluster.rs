@@ -1,7 +1,6 @@
 //! Replicated machines, each on a node of its own, under simulated time.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
@@ -53,8 +52,8 @@ impl Cluster {
         members: Membership,
     ) -> Node<Replicated<M>>
     where
-        M: Replicable + Machine<Config = (), Timer = Infallible>,
-        Replicated<M>: Runnable + Machine<Config = replicated::Config<M>, Timer = Timer<Infallible>>,
+        M: Replicable + Machine<Config = (), Timer = !>,
+        Replicated<M>: Runnable + Machine<Config = replicated::Config<M>, Timer = Timer<!>>,
     {
         let peers: BTreeMap<_, _> =
             (0..3).map(|peer| (node(peer), self.addresses[usize::from(peer)].to_string())).collect();

@@ -1,6 +1,5 @@
 //! A replicated machine changes the types of its state and its writes.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use althing::raft::{self, Command, Membership};
@@ -41,7 +40,7 @@ impl Machine for Tally {
     type Durable = Marks;
     type Input = (u64, String);
     type Message = ();
-    type Timer = Infallible;
+    type Timer = !;
     type Output = (u64, String);
 
     fn restart((): (), disk: Marks, _: &mut Outbox<Self>) -> Self {
@@ -66,8 +65,8 @@ async fn start<M>(
     migrations: Migrations<<Replicated<M> as Machine>::Durable>,
 ) -> Node<Replicated<M>>
 where
-    M: Replicable + Machine<Config = (), Timer = Infallible>,
-    Replicated<M>: Runnable + Machine<Config = replicated::Config<M>, Timer = Timer<Infallible>>,
+    M: Replicable + Machine<Config = (), Timer = !>,
+    Replicated<M>: Runnable + Machine<Config = replicated::Config<M>, Timer = Timer<!>>,
 {
     let members = Membership::new(NodeSet::only(node(0)), NodeSet::EMPTY).expect("there is a voter");
     let network = network::Config::new("migration", node(0), ([127, 0, 0, 1], 0).into());

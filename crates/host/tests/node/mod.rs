@@ -23,8 +23,6 @@ mod store;
 mod successor;
 mod upgrade;
 
-use std::convert::Infallible;
-
 use althing::hosted::{Hosted, Report};
 use althing::raft::Command;
 use althing::{Durable, Event, Machine, NodeId, Outbox, Persistent};
@@ -60,7 +58,7 @@ impl Machine for Counter {
     type Durable = Sum;
     type Input = (u64, u64);
     type Message = ();
-    type Timer = Infallible;
+    type Timer = !;
     type Output = (u64, u64);
 
     fn restart((): (), disk: Sum, _: &mut Outbox<Self>) -> Self {

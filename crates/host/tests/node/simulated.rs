@@ -1,7 +1,6 @@
 //! Nodes under simulated time, on simulated disks and wires.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -38,8 +37,8 @@ pub(super) async fn start_among<M>(
     wires: &Wires,
 ) -> (Node<Replicated<M>>, JoinHandle<()>)
 where
-    M: Replicable<Config = (), Timer = Infallible>,
-    Replicated<M>: Runnable<Config = replicated::Config<M>, Timer = Timer<Infallible>>,
+    M: Replicable<Config = (), Timer = !>,
+    Replicated<M>: Runnable<Config = replicated::Config<M>, Timer = Timer<!>>,
 {
     let peers: BTreeMap<_, _> = (0..size).map(|peer| (node(peer), address(peer).to_string())).collect();
     let network = network::Config { peers, ..network::Config::new("test", node(id), address(id)) };

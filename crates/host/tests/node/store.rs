@@ -1,6 +1,5 @@
 //! A machine for tests that differ only in their durable state.
 
-use std::convert::Infallible;
 use std::marker::PhantomData;
 
 use althing::machine::Value;
@@ -13,7 +12,7 @@ pub(super) trait Readable: Durable {
 
 /// A request is a write, or `None` to read. The answer is the state afterwards. The timers of type `T` are never armed.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Store<D, T = Infallible>(Persistent<D>, PhantomData<T>);
+pub(super) struct Store<D, T = !>(Persistent<D>, PhantomData<T>);
 
 impl<D: Readable, T: Value + Copy + Ord> Machine for Store<D, T> {
     type Config = ();

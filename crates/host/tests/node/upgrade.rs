@@ -1,6 +1,5 @@
 //! The next version of a program has more fields in its requests and answers. It replaces the old one node by node.
 
-use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -39,7 +38,7 @@ impl Machine for Next {
     type Durable = Sum;
     type Input = (u64, Request);
     type Message = ();
-    type Timer = Infallible;
+    type Timer = !;
     type Output = (u64, Answer);
 
     fn restart((): (), disk: Sum, _: &mut Outbox<Self>) -> Self {

@@ -1,6 +1,5 @@
 //! Data that does not read back is never acknowledged, sent, or put in the place of other data.
 
-use std::convert::Infallible;
 use std::fmt::Display;
 use std::time::Duration;
 
@@ -89,7 +88,7 @@ impl<T: Item> Machine for Store<T> {
     type Durable = Items<T>;
     type Input = (u64, u64);
     type Message = ();
-    type Timer = Infallible;
+    type Timer = !;
     type Output = (u64, ());
 
     fn restart((): (), disk: Items<T>, _: &mut Outbox<Self>) -> Self {

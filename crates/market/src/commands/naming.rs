@@ -1,7 +1,6 @@
 //! Tasks as people name them: by number or by key.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 
 use anyhow::{Context, Result};
 use axum::http::Method;
@@ -21,7 +20,7 @@ pub(super) fn task(name: &str) -> TaskRef {
 }
 
 #[expect(clippy::unnecessary_wraps, reason = "clap wants a result")]
-pub(super) fn argument(name: &str) -> Result<TaskRef, Infallible> {
+pub(super) fn argument(name: &str) -> Result<TaskRef, !> {
     Ok(task(name))
 }
 

@@ -1,6 +1,5 @@
 //! Tells clients about changes, with server-sent events.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -57,7 +56,7 @@ pub(super) async fn follow(
             Ok(news) => news.ok()?.events.clone(),
             Err(_) => Bytes::from_static(b":\n\n"), // Clients ignore this.
         };
-        Some((Ok::<_, Infallible>(events), (service, follower)))
+        Some((Ok::<_, !>(events), (service, follower)))
     });
     let events = stream::iter([Ok(first.into())]).chain(events);
     Ok(([(CONTENT_TYPE, "text/event-stream"), (CACHE_CONTROL, "no-cache")], Body::from_stream(events)))

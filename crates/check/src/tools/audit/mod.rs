@@ -15,7 +15,7 @@
 //! # }
 //! ```
 //!
-//! All types of the machine need serde's traits. `Infallible` has none, so a machine without timers needs an empty enum. For a
+//! All types of the machine need serde's traits. The type `!` has none, so a machine without timers needs an empty enum. For a
 //! `Replicated` machine, `althing::replicated::invariants` has the invariants; the command `audit` in `althing_host::operator`
 //! shows how to use them.
 //!

@@ -1,7 +1,6 @@
 //! Searches a cluster with stateright, to compare the result with that of our own search.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -20,7 +19,7 @@ impl Space {
     /// Like [`verify_in_full`](Self::verify_in_full), but with stateright's breadth-first search. It is slower. Its
     /// counterexamples are not always the shortest, but no step can be left out of them.
     pub fn verify_by_stateright(&self, limits: &Limits) -> Findings {
-        let Ok(findings) = guarded(self, limits, || Ok::<_, Infallible>(search_by_stateright(self, limits)));
+        let Ok(findings) = guarded(self, limits, || Ok::<_, !>(search_by_stateright(self, limits)));
         add_goals(self, findings, limits)
     }
 }

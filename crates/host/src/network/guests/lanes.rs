@@ -4,7 +4,6 @@
 //! After each chunk of the ordered lane comes a ping, and the answers drive the [window](super::window).
 
 use std::collections::VecDeque;
-use std::convert::Infallible;
 use std::io;
 use std::mem::take;
 use std::sync::Mutex;
@@ -93,7 +92,7 @@ impl<T: Portable> Lanes<T> {
         }
     }
 
-    async fn write(&self, mut to_peer: impl AsyncWrite + Unpin) -> io::Result<Infallible> {
+    async fn write(&self, mut to_peer: impl AsyncWrite + Unpin) -> io::Result<!> {
         let mut unsent = Unsent::default();
         let mut segments = Vec::new();
         loop {
@@ -148,7 +147,7 @@ impl<T: Portable> Lanes<T> {
         mut from_peer: impl AsyncRead + Unpin,
         inbox: &mpsc::Sender<B>,
         wrap: impl Fn(Vec<T>) -> B,
-    ) -> Result<Infallible, Broken> {
+    ) -> Result<!, Broken> {
         let closed = || io::Error::new(io::ErrorKind::ConnectionAborted, "the connection was closed");
         let mut segments = Vec::new();
         let mut urgent = Vec::new();

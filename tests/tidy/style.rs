@@ -27,8 +27,11 @@ const BANNED: [(&str, &str); 16] = [
 
 /// The only imports from `rand` that `src` may have: traits for generators that the caller passes in, but
 /// no generators.
-const FROM_CALLERS: [&str; 3] =
-    ["use rand::{};", "use rand::distr::OpenClosed01;", "use rand::seq::{IndexedRandom, SliceRandom};"];
+const FROM_CALLERS: [&str; 3] = [
+    "use rand::{Rng, RngExt};",
+    "use rand::distr::OpenClosed01;",
+    "use rand::seq::{IndexedRandom, SliceRandom};",
+];
 
 /// The folders and files in which floats are allowed, because learned costs and costs of coordination are
 /// estimates. Floats in their state are always finite, and are compared by their bits.

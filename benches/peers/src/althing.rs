@@ -215,7 +215,7 @@ impl Keeper for Beside {
 
     fn propose(&mut self, commands: &Commands<'_>) -> raft::Commands<()> {
         let block = Block::of(commands);
-        let commands = raft::Commands::from_elem((), block.count);
+        let commands = std::iter::repeat_n((), block.count).collect();
         self.proposed.push_back(block);
         commands
     }

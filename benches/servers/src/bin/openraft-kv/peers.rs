@@ -4,6 +4,7 @@ use std::io;
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
+use openraft::raft::StreamAppendError;
 use serde::{Deserialize, Serialize};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -44,7 +45,8 @@ async fn append(reader: Reader, mut writer: Writer, raft: &Raft) -> io::Result<(
     let entries = stream::unfold(reader, async |mut reader| Some((reader.next().await.ok()?, reader)));
     let mut answers = pin!(raft.stream_append(entries));
     while let Some(answer) = answers.next().await {
-        writer.send(&answer.map_err(io::Error::other)?).await?;
+        let answer = answer.map_err(io::Error::other)?;
+        writer.send(&answer.map_err(StreamAppendError::from)).await?;
     }
     Ok(())
 }

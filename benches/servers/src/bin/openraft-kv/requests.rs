@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use openraft::ReadPolicy;
 use openraft::errors::ClientWriteError;
+use openraft::raft::WriteOption;
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot};
@@ -136,7 +137,9 @@ impl Requests {
         if count == 0 {
             return Vec::new();
         }
-        let Ok(results) = self.raft.client_write_many(writes).await else { return Vec::new() };
+        let Ok(results) = self.raft.client_write_many(writes, WriteOption::default()).await else {
+            return Vec::new();
+        };
         let answers = results.map(|result| match result {
             Ok(Ok(_)) => Answer::Done,
             Ok(Err(ClientWriteError::ForwardToLeader(_))) => Answer::NotLeader,

@@ -1,6 +1,6 @@
 //! Runs the Rust in these pages as doctests. `tests/tidy/blocks.rs` covers the other pages of the guide.
 
-// Only tests need the kit. `tests/check/Cargo.toml` says why it is an ordinary dependency.
+// Without this import, cargo would warn of an unused dependency. `tests/check/Cargo.toml` says why the package has it.
 use althing_check as _;
 
 #[cfg(doctest)]

@@ -16,8 +16,8 @@ use crate::{log, private_files};
 /// How much is collected before it is written, in bytes.
 const ENOUGH: usize = 1 << 20;
 
-/// A machine that can be recorded: everything about it can be written as JSON. If it has no timers, name them with an empty
-/// enum, because the type `!` cannot be written.
+/// A machine that can be recorded: everything about it can be written as JSON. If it has no timers, make its `Timer` an
+/// empty enum, because serde cannot serialise the type `!`.
 pub trait Recordable:
     Machine<
         Config: Serialize,

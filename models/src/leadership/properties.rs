@@ -32,6 +32,7 @@ impl<R: Rules> History<Voter<R>> for Told {
         if let Cause::Event(Event::Message { from, message: Message::Hello(_) | Message::Bootstrapped(_) }) =
             step.cause
             && !step.before.is_reconfigured()
+            && !is_ignored(step)
         {
             self.met.insert((step.node, *from));
         }
@@ -50,6 +51,11 @@ impl<R: Rules> History<Voter<R>> for Told {
             self.leaders.remove(&step.node);
         }
     }
+}
+
+/// The checker skips a step that changes nothing and has no effects, so a history must not react to it.
+fn is_ignored<R: Rules>(step: &Step<'_, Voter<R>>) -> bool {
+    !step.crashed && step.performed.is_empty() && step.before == step.after
 }
 
 pub(super) fn add<R: Rules>(

@@ -73,6 +73,30 @@ fn each_walk_is_a_run_of_the_space_and_ends_at_its_first_violation() {
 }
 
 #[test]
+fn random_runs_pass_what_a_search_passes() {
+    for_random_cases(25, &["passed"], |case, count| {
+        let space = || cluster::<Past>(case).into_space();
+        prop_assume!(space().verify(&limits_within(case, max_states(10_000))).is_ok());
+
+        let space = space();
+        for seed in 0..8 {
+            let violation = Walk::new(&space).wander(seed, STEPS, || false).err();
+            prop_assert_eq!(violation.map(|violation| violation.story(&space)), None);
+        }
+
+        // The shortest runs may take no step at all.
+        let runs = space.runs(3);
+        let mut runner = TestRunner::deterministic();
+        for _ in 0..32 {
+            let run = runs.new_tree(&mut runner).expect("a run").current();
+            prop_assert!(run.check().is_ok(), "{run:?}");
+        }
+        count("passed");
+        Ok(())
+    });
+}
+
+#[test]
 fn random_runs_find_every_shallow_violation() {
     for_random_cases(15, &["found"], |case, count| {
         let found = sound(case)?;

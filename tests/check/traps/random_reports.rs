@@ -58,6 +58,14 @@ fn a_panic_under_proptest_tells_its_story() {
     );
 }
 
+#[test]
+fn a_cluster_that_begins_by_waiting_is_not_called_idle() {
+    let space = toys(1, HEARTBEAT).timed(|_, ()| Window::between(2, 2)).crashes(1).into_space();
+    let cases =
+        Cases { cases: 256, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Cases::default() };
+    proptest::proptest!(cases, |(run in space.runs(3))| run.check()?);
+}
+
 /// Numbers its attempts, and their timers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Retrier(u32);

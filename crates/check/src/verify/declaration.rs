@@ -1,5 +1,7 @@
 //! Finds the flaws of a declaration, and the places where its functions panic.
 
+use rustc_hash::FxHashSet;
+
 use crate::base::claim::CONTRACT;
 use crate::base::limits::Limits;
 use crate::base::panics::catch;
@@ -11,6 +13,9 @@ use crate::space::messages::numbers;
 use crate::space::state::State;
 use crate::trace::describe_event;
 use crate::verify::{digests, standstill};
+
+/// [`idle_at_first`] gives up after this many states, because a history can count crashes without end.
+const MAX_IDLE_STATES: usize = 1000;
 
 /// The flaw that is known before the search begins.
 pub(crate) fn misdeclared(space: &Space) -> Result<(), Flaw> {
@@ -107,11 +112,27 @@ fn no_such_budget(space: &Space, spender: &str, budget: usize) -> Flaw {
     Flaw::of_declaration(format!("{spender} spends budget {budget}, which does not exist: {valid}"))
 }
 
-/// The same as [`idle`], without a search.
+/// The same as [`idle`], for a space that has not been searched. The first step may have to wait for ticks or for a crash,
+/// so this follows those until it finds a step.
 pub(crate) fn idle_at_first(space: &Space) -> Result<(), Flaw> {
-    let (initial, mut actions) = (space.initial(), Vec::new());
-    space.enabled(&initial, &mut actions);
-    actions.into_iter().for_each(|action| _ = space.outcome(&initial, action));
+    let mut open = vec![space.initial()];
+    let mut seen = FxHashSet::default();
+
+    while let Some(state) = open.pop() {
+        let mut actions = Vec::new();
+        space.enabled(&state, &mut actions);
+        for action in &actions {
+            space.outcome(&state, *action);
+        }
+        if idle(space).is_ok() || seen.len() > MAX_IDLE_STATES {
+            return Ok(());
+        }
+
+        // If the history panics here, a run that takes the same action reports it.
+        let successors =
+            actions.into_iter().filter_map(|action| catch(|| space.apply(&state, action)).ok()?);
+        open.extend(successors.filter(|next| seen.insert(next.clone())));
+    }
     idle(space)
 }
 

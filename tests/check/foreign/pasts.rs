@@ -244,6 +244,13 @@ fn a_storage_without_flush_fails() {
 }
 
 #[test]
+fn a_storage_without_flush_fails_a_random_run() {
+    let lock = Lock { stores: true, has_second_storage: true, ..Lock::default() };
+    let failure = cluster([lock], &[1]).try_fuzz(&[1]).expect_err("a storage is never flushed");
+    assert!(failure.to_string().contains("without flush()"), "{failure}");
+}
+
+#[test]
 #[cfg(unix)]
 fn an_abort_prints_the_past_of_its_node() {
     if let Ok(input) = std::env::var("LAST_INPUT") {

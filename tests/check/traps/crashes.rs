@@ -181,7 +181,8 @@ fn a_step_with_too_many_crashes_to_name_says_so() {
         toys(1, |toy, event, out| (0..300).filter(|_| event.is_some()).for_each(|_| toy.disk.record(1, out)));
     let space = busy.inputs([()]).crashes(1).into_space();
     fails(&space.verify(&quiet()), "Declaration", &["299 points where it can crash"]);
-    assert_eq!(althing_check::walk::Walk::new(&space).wander(0, 100, || false), Ok(()));
+    let walked = althing_check::walk::Walk::new(&space).wander(0, 100, || false);
+    assert_eq!(walked.map_err(|violation| violation.property), Err("Declaration"));
 }
 
 #[test]

@@ -54,20 +54,24 @@ fn a_walk_keeps_the_same_messages_as_the_search() {
         // Nothing happens to the message in the first phase, so it dies in flight.
         let accepts = random.random_range(0..1 << PHASES) & !1;
         let dead = random.random_range(0..1 << PHASES) & !1;
-        let cluster = match random.random_range(0..3) {
+        let network = random.random_range(0..3);
+        let cluster = || match network {
             0 => receiver(accepts, dead),
             1 => receiver(accepts, dead).network(Network::InFlight),
             _ => receiver(accepts, dead).ordered_links(2),
         };
-        let space = cluster.into_space();
+        let space = cluster().into_space();
 
         let walks = (0..100).filter_map(|seed| Walk::new(&space).wander(seed, 10, || false).err());
         let violated: Vec<_> = walks.map(|violation| violation.property).collect();
         assert!(!violated.contains(&"Contract"), "{accepts:b}, {dead:b}: the machine is deterministic");
 
-        let findings = space.verify(&quiet());
+        // A new space has not seen what the walks have noticed.
+        let findings = cluster().verify(&quiet());
         let has_counterexample = findings.is_violated() && !hides_runs(&findings);
-        assert_eq!(!violated.is_empty(), has_counterexample, "{accepts:b}, {dead:b}");
+        let is_invariant = |property: &&str| *property != "Declaration";
+        assert_eq!(violated.iter().any(is_invariant), has_counterexample, "{accepts:b}, {dead:b}");
+        assert_eq!(violated.is_empty(), findings.is_ok(), "{accepts:b}, {dead:b}");
     }
 }
 

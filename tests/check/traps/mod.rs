@@ -18,6 +18,7 @@ mod random_reports;
 mod reduced;
 mod resumed;
 mod searches;
+mod skipped_runs;
 mod stories;
 mod symmetry;
 mod timers;

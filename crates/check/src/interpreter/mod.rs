@@ -174,8 +174,8 @@ impl Behaviour for Interpreter {
         self.caveats.lock().iter().cloned().collect()
     }
 
-    fn restore_caveats(&self, caveats: &[String]) {
-        caveats.iter().for_each(|caveat| self.note(caveat));
+    fn add_caveat(&self, caveat: &str) {
+        self.note(caveat);
     }
 
     fn start(&self) -> Result<Started, String> {

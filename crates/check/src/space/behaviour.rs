@@ -34,8 +34,8 @@ pub(crate) trait Behaviour: Send + Sync {
     fn be_thorough(&self);
     /// What properties or the history could not be shown so far.
     fn caveats(&self) -> Vec<String>;
-    /// Adds the caveats of a search that is being resumed.
-    fn restore_caveats(&self, caveats: &[String]);
+    /// Adds a caveat of a live run, or of a search that is being resumed.
+    fn add_caveat(&self, caveat: &str);
 
     /// The first start of all nodes.
     ///

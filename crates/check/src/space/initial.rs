@@ -25,6 +25,8 @@ pub(crate) struct Beginning {
     pub(crate) has_used_messages: bool,
     /// The messages of the prologue that have arrived, and are still in the network.
     pub(super) repeated: Messages,
+    /// The messages of the starts and the first inputs that were dropped as dead. Those of a prologue are not among them.
+    pub(super) dropped: Vec<u32>,
 }
 
 impl Space {
@@ -60,11 +62,19 @@ impl Space {
                 causes,
                 has_used_messages: false,
                 repeated: Messages::default(),
+                dropped: Vec::new(),
             };
             self.play_prologue(&mut beginning);
             let inputs = self.behaviour.first();
             let before_inputs = beginning.state.clone();
-            inputs.iter().for_each(|input| self.play(&mut beginning, *input, false));
+            let mut sent = if self.settings.prologue.is_empty() { sends } else { Vec::new() };
+            for input in &inputs {
+                sent.extend(self.step(&beginning.state, *input).sends.iter());
+                self.play(&mut beginning, *input, false);
+            }
+            if self.settings.dead_is_dead.is_some() {
+                beginning.dropped = self.missing_from(&beginning.state.network, sent);
+            }
             beginning.opening = self.find_opening(before_inputs, &inputs);
             Ok(beginning)
         })
@@ -82,6 +92,16 @@ impl Space {
                 .for_each(|word| self.add_copies(&Messages::default(), word, &repeats(sends), &mut copies));
         }
         sent.after(&copies)
+    }
+
+    fn missing_from(&self, network: &Messages, mut messages: Vec<u32>) -> Vec<u32> {
+        if self.is_ordered() {
+            let flight = self.flight(network);
+            messages.retain(|message| !flight.contains(message));
+        } else {
+            messages.retain(|message| !network.contains(*message));
+        }
+        messages
     }
 
     fn play_prologue(&self, beginning: &mut Beginning) {

@@ -132,7 +132,9 @@ impl Space {
                 for (flag, was_set) in self.caveat_flags().into_iter().zip(caveats.flags) {
                     flag.fetch_or(was_set, Ordering::Relaxed);
                 }
-                self.behaviour.restore_caveats(&caveats.of_behaviour);
+                for caveat in &caveats.of_behaviour {
+                    self.behaviour.add_caveat(caveat);
+                }
                 true
             }
         }

@@ -193,7 +193,8 @@ impl<'a> Verifier<'a> {
         if trusted.is_ok() && report.is_complete() {
             caveats.extend(revival(space).into_iter().chain(space.ignored_resets()));
         }
-        if trusted.is_ok() && report.is_complete() && !report.is_violated() {
+        let has_finished = report.is_complete() || exploration.cut == Some(Cut::Sampled);
+        if trusted.is_ok() && has_finished && !report.is_violated() {
             trusted = gaps::refuse(space, &mut caveats);
         }
         if let Some(flaw) = trusted.err().or(unconfirmed) {

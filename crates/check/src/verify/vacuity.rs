@@ -4,7 +4,6 @@
 //! search nothing, and every kind of search gives them.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -175,12 +174,7 @@ pub(crate) fn limits_met(space: &Space) -> Vec<String> {
     let exceeded = outcomes.filter_map(|outcome| space.exceeded_bound(outcome.after)).map(str::to_owned);
     let mut caveats =
         Vec::from_iter(naming("runs were not followed beyond these bounds", exceeded.collect()));
-    if space.tables.has_unnamed_crash.load(Ordering::Relaxed) {
-        caveats.push(gaps::UNNAMED_CRASHES.into());
-    }
-    if space.tables.has_skipped_outage.load(Ordering::Relaxed) {
-        caveats.push(gaps::OUTAGES.into());
-    }
+    caveats.extend(gaps::of_crashes(space));
     if settings.faults.crashes > 0 && !settings.prologue.is_empty() {
         caveats.push("no crash interrupts the prologue, or the first starts before it".into());
     }

@@ -31,6 +31,13 @@
 //! inputs, holds back some messages, isolates a node right after its broadcast, or lets timers expire at the worst end of
 //! their windows. Up to 1,024 ticks in a row count as one step.
 //!
+//! # Skipped runs
+//!
+//! Some declarations make the checker skip runs that the cluster allows, such as a wrong [`dead`](crate::Cluster::dead).
+//! A random run that notices this fails with the property `Declaration` and says what to change, as a [search](crate::Findings)
+//! does. So do all later runs of the same [`Space`]. [`Model::omits`](crate::Model::omits) can acknowledge the omission.
+//! A run tests only a sample of its dead messages and skipped steps, so it can take many runs to notice a mistake there.
+//!
 //! # The goals
 //!
 //! The faults end at the end of a run or, in a third of the runs, after its first few steps. Some nodes may then
@@ -94,7 +101,7 @@ use crate::verify::caveats::limits_so_far;
 use crate::verify::liveness::sample::{self, Stop};
 use crate::verify::liveness::verdict::{self, Verdict};
 use crate::verify::liveness::{caveats_of_fair_runs, retell};
-use crate::verify::{declaration, digests};
+use crate::verify::{declaration, digests, gaps};
 use scheduler::{Halt, Scheduler};
 use sightings::Lookout;
 
@@ -187,7 +194,8 @@ impl<'a> Walk<'a> {
     /// few steps, and fair runs follow. Those are no part of the walk.
     ///
     /// # Errors
-    /// The first invariant that is violated, or a goal that the fair runs miss.
+    /// The first invariant that is violated, or a goal that the fair runs miss. Otherwise `Declaration`, if the walks of this
+    /// space have [skipped runs](self#skipped-runs).
     pub fn wander(&mut self, seed: u64, steps: usize, stop: impl Fn() -> bool) -> Result<(), Violation> {
         let mut is_stopped = stop();
         if is_stopped {
@@ -197,7 +205,10 @@ impl<'a> Walk<'a> {
             is_stopped = stop();
             is_stopped
         })?;
-        if is_stopped { Ok(()) } else { self.check_goals(seed, &stop) }
+        if !is_stopped {
+            self.check_goals(seed, &stop)?;
+        }
+        self.refuse_gaps()
     }
 
     /// A goal on which [`wander`](Self::wander) has no verdict: the first fair run has not reached it, and not all random
@@ -248,10 +259,10 @@ impl<'a> Walk<'a> {
     /// Checks every invariant in the current state, recoverability too. Call it after the last [`step`](Self::step).
     ///
     /// # Errors
-    /// The invariant that is violated.
+    /// The invariant that is violated. Otherwise `Declaration`, if the walks of this space have [skipped runs](self#skipped-runs).
     pub fn end(&self) -> Result<(), Violation> {
         let wrong = violation::wrong_in(self.space, self.state(), Space::violated);
-        wrong.map_or(Ok(()), |property| Err(self.violation(property)))
+        wrong.map_or_else(|| self.refuse_gaps(), |property| Err(self.violation(property)))
     }
 
     /// Makes a move for each code, until the walk has this many steps, nothing can change any more, or `stop` returns true.
@@ -337,6 +348,10 @@ impl<'a> Walk<'a> {
             Ok(Some(property)) => Err(self.violation(property)),
             Err(_) => Err(Violation::confirm(space, Vec::new())),
         }
+    }
+
+    fn refuse_gaps(&self) -> Result<(), Violation> {
+        gaps::refuse_met(self.space).map_err(|flaw| self.violation(flaw.property))
     }
 
     fn violation(&self, property: &'static str) -> Violation {

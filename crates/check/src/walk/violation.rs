@@ -7,8 +7,8 @@ use crate::space::Space;
 use crate::space::flaw::{DECLARATION, Flaw};
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
-use crate::verify::declaration;
 use crate::verify::liveness::{retell, verdict};
+use crate::verify::{declaration, gaps};
 
 const UNCONFIRMED: &str = "a step or a property did something else when it was repeated, as if it used a HashMap, a clock or \
                            a random number; the last of these steps is the first suspect";
@@ -113,6 +113,12 @@ impl Violation {
                     .map(|it| format!("after faults have ended, the cluster {it}"))
             };
             let cause = (self.property == DECLARATION).then(in_calm).flatten();
+            if self.property == DECLARATION
+                && cause.is_none()
+                && let Err(gap) = gaps::refuse_met(space)
+            {
+                return Some(gap);
+            }
             return Some(
                 Flaw::new(self.property, cause.unwrap_or(UNCONFIRMED.into())).after(self.actions.clone()),
             );

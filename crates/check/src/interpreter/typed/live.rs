@@ -152,6 +152,24 @@ impl<M: Machine, H: History<M>> LiveNodes for Live<M, H> {
         again.after == self.attempt.after && again.performed == self.attempt.performed
     }
 
+    fn history_ignores(&self, stimulus: u32) -> bool {
+        let Stimulus { node, event } = self.interpreter.values.stimuli.get(stimulus).typed();
+        let before = self.observers.history.get::<H>();
+
+        let mut after = before.clone();
+        after.observe(&self.attempt.step(&self.cells[node.index()], event));
+        after == *before
+    }
+
+    fn ignores(&self, message: u32) -> bool {
+        let Stimulus { node, event } = self.interpreter.values.stimuli.get(message).typed();
+        let before = &self.cells[node.index()];
+
+        let mut attempt = Attempt::new(before);
+        attempt.run(&self.typed, before, event);
+        !attempt.changes_cell && self.typed.has_only_notes(&attempt.performed)
+    }
+
     fn sends(&self, messages: &mut Vec<u32>) {
         let Attempt { after, performed, .. } = &self.attempt;
         self.interpreter.add_numbered(messages, &|add| self.typed.add_messages(after.node, performed, add));

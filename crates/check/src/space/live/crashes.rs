@@ -172,6 +172,8 @@ impl<'a> LiveRun<'a> {
             return Err(Alarm);
         }
         self.count(space.outcome(&before, action).map_or(0, |outcome| outcome.transitions));
+        // After a crash in the opening, the first messages may never have been sent.
+        self.dropped = Default::default();
         self.enter(state);
         Ok(true)
     }

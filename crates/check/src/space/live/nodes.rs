@@ -21,6 +21,10 @@ pub(crate) trait LiveNodes: Send + Sync {
     fn try_step(&mut self, stimulus: u32, invariants: u64) -> Tried;
     /// Whether the step that was tried last does the same again.
     fn repeats(&self, stimulus: u32) -> bool;
+    /// Whether the step that was tried last would leave the history as it is.
+    fn history_ignores(&self, stimulus: u32) -> bool;
+    /// Whether a message would leave its receiver as it is, and make it emit only notes.
+    fn ignores(&self, message: u32) -> bool;
     /// Adds the messages of the step that was tried last.
     fn sends(&self, messages: &mut Vec<u32>);
     /// Takes the step that was tried last, and returns its transition as a bit. If the step is `only_for_history`, it returns

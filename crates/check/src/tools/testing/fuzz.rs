@@ -14,8 +14,8 @@ use crate::space::Space;
 use crate::space::flaw::Flaw;
 use crate::tools::testing::{Failure, notes};
 use crate::trace::Trace;
-use crate::verify::declaration;
 use crate::verify::liveness::verdict::Verdict;
+use crate::verify::{declaration, gaps};
 use crate::walk::{Sightings, Violation, Walk, choices};
 
 /// A short input is continued at random, once to each of these numbers of steps. A fuzzer begins with a few bytes and lengthens
@@ -109,7 +109,8 @@ impl Space {
     ///
     /// Each [caveat](Walk::caveats) is written to standard error once.
     ///
-    /// The same bytes give the same run and the same story in every process, whatever this space was used for before.
+    /// The same bytes give the same run and the same story in every process, whatever this space was used for before. The
+    /// exception is a space that has [skipped runs](crate::walk#skipped-runs): it fails for every later input.
     ///
     /// # Panics
     /// If an invariant is violated. The message tells the story, with only the steps that are needed.
@@ -187,6 +188,7 @@ impl Script {
         }
         match self.fair_run.map_or(Ok(()), |seed| walk.check_goals(seed, &|| false)) {
             Ok(()) => {
+                gaps::refuse_met(space).map_err(Defect::Flaw)?;
                 if let Some(sightings) = sightings {
                     sightings.add(&walk);
                 }

@@ -27,7 +27,7 @@ use crate::verify::liveness::verdict::Verdict;
 use crate::verify::liveness::{INVARIANTS_UNCHECKED, untold_miss};
 use crate::verify::report::Status;
 use crate::verify::verify_safety;
-use crate::verify::{blamed, declaration, flawed};
+use crate::verify::{blamed, declaration, flawed, gaps};
 use crate::walk::search::Sample;
 use crate::walk::violation::misnamed;
 use crate::walk::{Draw, Purpose, Sightings, Violation, Walk};
@@ -365,6 +365,11 @@ impl Hunter {
         self.ladder.completed.sort_by_key(|rung| Reverse(size(rung)));
         self.hunt.completed = self.ladder.completed.iter().map(|rung| self.at(rung).scope()).collect();
         self.hunt.progress.elapsed = self.watcher.elapsed();
+        if self.hunt.counterexample.is_none()
+            && let Err(gap) = gaps::refuse(&self.space, &mut self.hunt.caveats)
+        {
+            self.hunt.counterexample = Some(flawed(&self.space, &gap, self.watcher.elapsed()));
+        }
         if self.hunt.counterexample.is_none() {
             self.hunt.unused_events = self.occurred.missing();
         }

@@ -1,0 +1,56 @@
+//! Tests two shortcuts of a live run: it drops dead messages, and it skips the steps that change nothing.
+//!
+//! If a shortcut hides something, the space gets the same [gap](gaps) as in a search.
+
+use althing::node::NodeId;
+
+use super::LiveRun;
+use crate::base::panics::catch;
+use crate::faults::network::MAX_NODES;
+use crate::space::Space;
+use crate::verify::gaps;
+
+/// A dropped message is tried at the first changes of its receiver, and at one in this many later ones.
+const RETRY_EVERY: u32 = 8;
+const FIRST_RETRIES: u32 = 8;
+
+impl LiveRun<'_> {
+    /// Tests that the history ignores the step that was tried last, which the run skips.
+    pub(super) fn test_skipped_step(&self, stimulus: u32) {
+        if self.space.settings.has_history && catch(|| self.nodes.history_ignores(stimulus)) != Ok(true) {
+            self.space.behaviour.add_caveat(gaps::SKIPPED_STEPS);
+        }
+    }
+
+    /// Tests that a node which has changed still ignores one of the messages that were dropped on their way to it.
+    pub(super) fn test_dropped_message(&self, node: NodeId) {
+        let dropped = &self.dropped[node.index()];
+        let changes = self.versions[node.index()];
+        let is_sampled = changes <= FIRST_RETRIES || changes.is_multiple_of(RETRY_EVERY);
+        if dropped.is_empty() || !is_sampled || !self.up.contains(node) {
+            return;
+        }
+
+        let message = dropped[self.tries % dropped.len()];
+        if catch(|| self.nodes.ignores(message)) == Ok(true) {
+            return;
+        }
+
+        // A model that acknowledges this gap goes on, and would collect endless examples.
+        let space = self.space;
+        if !space.behaviour.caveats().iter().any(|caveat| caveat.starts_with(gaps::REVIVAL)) {
+            let step = space.told_step(space.step_of(self.number(node), message));
+            let gap = format!("{}: it dropped a message that would later do this\n{step}", gaps::REVIVAL);
+            space.behaviour.add_caveat(&gap);
+        }
+    }
+}
+
+/// The messages to each node that were dropped on the way to the initial state.
+pub(super) fn dropped_at_first(space: &Space) -> [Vec<u32>; MAX_NODES] {
+    let mut dropped: [Vec<u32>; MAX_NODES] = Default::default();
+    for message in space.beginning().iter().flat_map(|beginning| &beginning.dropped) {
+        dropped[space.node_of(*message).index()].push(*message);
+    }
+    dropped
+}

@@ -1,0 +1,195 @@
+//! If a declaration makes the checker skip runs, every kind of check fails, and names the cause.
+
+use std::time::Duration;
+
+use althing::observe::{Cause, History, Step};
+use althing::{NodeSet, Op};
+use althing_check::time::Window;
+use althing_check::walk::{Walk, choices};
+use althing_check::{Model, Space};
+use proptest::strategy::{Strategy, ValueTree};
+use proptest::test_runner::TestRunner;
+
+use super::*;
+
+const RUNS: u8 = 64;
+const STEPS: usize = 30;
+
+/// A way to check a space. It returns what the user reads if the check fails.
+type Check = fn(&Space) -> Option<String>;
+
+const CHECKS: [(&str, Check); 7] = [
+    ("verify", |space| failure(&space.verify(&quiet()))),
+    ("verify_at_random", |space| failure(&space.verify_at_random(RUNS.into(), STEPS, &quiet()))),
+    ("hunt", hunt),
+    ("wander", wander),
+    ("step", step),
+    ("proptest", run_cases),
+    ("fuzz", fuzz),
+];
+
+#[test]
+fn a_wrong_dead_fails() {
+    /// n0 sends one message. n1 ignores it before its input, and with `IS_WRONG` violates `Small` if it arrives later.
+    fn cluster<const IS_WRONG: bool>() -> Cluster<Toy> {
+        let rule: Rule = |toy, event, out| match event {
+            Some(Event::Input(())) if toy.id == n(0) => out.send(n(1), 7),
+            Some(Event::Input(())) if toy.x == 0 => toy.x = 1,
+            Some(Event::Message { .. }) if IS_WRONG && toy.x == 1 => toy.x = 2,
+            _ => {}
+        };
+        below(2, toys(2, rule))
+            .first([(n(0), ())])
+            .inputs([()])
+            .environment(|toy, _| toy.id == n(1))
+            .dead(|_, _, toy| toy.x == 0)
+    }
+
+    fails_unless_acknowledged(cluster::<true>, "dead() may hide runs");
+    fails_unless_acknowledged(|| cluster::<true>().ordered_links(2), "dead() may hide runs");
+    passes(&Model::of("twin", cluster::<false>));
+}
+
+#[test]
+fn a_property_that_can_tell_an_interrupted_broadcast_fails_with_symmetry() {
+    fn cluster<const COUNTS_SENDS: bool>() -> Cluster<Toy> {
+        let rule: Rule = |toy, event, out| {
+            if event == Some(Event::Input(())) && toy.x == 0 {
+                toy.x = 1;
+                for to in NodeSet::first(3).without(toy.id) {
+                    out.send(to, 0);
+                }
+            }
+        };
+        let cluster = toys(3, rule).inputs([()]).crashes(1).symmetric();
+        cluster.each_step("AllOrNone", |step| !COUNTS_SENDS || step.sends().count() != 1)
+    }
+
+    fails_unless_acknowledged(cluster::<true>, "no crash interrupts a broadcast");
+    passes(&Model::of("twin", cluster::<false>));
+}
+
+#[test]
+fn a_history_that_reads_notes_fails() {
+    #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+    struct Heard(bool);
+
+    impl History<Toy> for Heard {
+        fn observe(&mut self, step: &Step<'_, Toy>) {
+            self.0 |= step.performed.contains(&Op::Output(()));
+        }
+    }
+
+    /// The first input changes the node. Each further one only has an output.
+    fn cluster<const IS_NOTE: bool>() -> Cluster<Toy, Heard> {
+        let rule: Rule = |toy, event, out| match event {
+            Some(_) if toy.x == 0 => toy.x = 1,
+            Some(_) => out.output(()),
+            None => {}
+        };
+        Cluster::new(configs(1, rule)).crashes(0).inputs([()]).notes(|()| IS_NOTE)
+    }
+
+    fails_unless_acknowledged(cluster::<true>, "the history depends on notes");
+    passes(&Model::of("twin", cluster::<false>));
+}
+
+#[test]
+fn a_history_that_counts_an_outage_twice_fails() {
+    #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+    struct Restarts<const COUNTS_CRASHED: bool>(u8);
+
+    impl<const COUNTS_CRASHED: bool> History<Toy> for Restarts<COUNTS_CRASHED> {
+        fn observe(&mut self, step: &Step<'_, Toy>) {
+            let begins_outage = step.crashed && step.performed.is_empty();
+            if matches!(step.cause, Cause::Restart) && (COUNTS_CRASHED || !begins_outage) {
+                self.0 += 1;
+            }
+        }
+    }
+
+    /// The moment of a restart matters, because it arms a timer with a deadline.
+    fn cluster<const COUNTS_CRASHED: bool>() -> Cluster<Toy, Restarts<COUNTS_CRASHED>> {
+        let rule: Rule = |toy, event, out| match event {
+            None => out.arm(()),
+            Some(_) => toy.x = 1,
+        };
+        Cluster::new(configs(1, rule)).crashes(1).timed(|_, ()| Window::between(2, 2))
+    }
+
+    fails_unless_acknowledged(cluster::<true>, "some nodes restarted at once");
+    passes(&Model::of("twin", cluster::<false>));
+}
+
+#[test]
+fn a_step_with_too_many_crash_points_fails() {
+    fn cluster<const OUTPUTS: usize>() -> Cluster<Toy> {
+        let rule: Rule = |toy, event, out| {
+            if event.is_some() && toy.x == 0 {
+                toy.x = 1;
+                for _ in 0..OUTPUTS {
+                    out.output(());
+                }
+            }
+        };
+        toys(1, rule).inputs([()]).crashes(1).each_step("Not299", |step| step.performed.len() != 299)
+    }
+
+    fails_unless_acknowledged(cluster::<300>, "some crashes were left out");
+    passes(&Model::of("twin", cluster::<3>));
+}
+
+#[track_caller]
+fn fails_unless_acknowledged<H: History<Toy>>(cluster: fn() -> Cluster<Toy, H>, cause: &'static str) {
+    for (name, check) in CHECKS {
+        let failure = check(&cluster().into_space()).unwrap_or_else(|| panic!("{name} passes"));
+        assert!(failure.contains("Declaration"), "{name}: {failure}");
+        assert!(failure.contains(cause), "{name}: {failure}");
+    }
+
+    passes(&Model::of("acknowledged", cluster).omits(cause, "another check covers it"));
+}
+
+#[track_caller]
+fn passes(model: &Model) {
+    for (name, check) in CHECKS {
+        assert_eq!(check(&model.space("").expect("it has no bounds")), None, "{name}");
+    }
+}
+
+fn failure(findings: &Findings) -> Option<String> {
+    findings.is_violated().then(|| findings.to_string())
+}
+
+fn hunt(space: &Space) -> Option<String> {
+    let hunt = space.hunt(&Limits { time: Some(Duration::from_secs(60)), ..quiet() });
+    hunt.counterexample().map(|findings| findings.to_string())
+}
+
+fn wander(space: &Space) -> Option<String> {
+    let violation = (0..RUNS).find_map(|seed| Walk::new(space).wander(seed.into(), STEPS, || false).err())?;
+    Some(violation.story(space))
+}
+
+fn step(space: &Space) -> Option<String> {
+    let walk = |seed: u8| {
+        let mut walk = Walk::new(space);
+        for choice in choices(seed.into()).take(STEPS) {
+            walk.step(choice)?;
+        }
+        walk.end()
+    };
+    Some((0..RUNS).find_map(|seed| walk(seed).err())?.story(space))
+}
+
+fn run_cases(space: &Space) -> Option<String> {
+    let strategy = space.runs(STEPS);
+    let mut runner = TestRunner::deterministic();
+
+    let mut runs = (0..RUNS).map(|_| strategy.new_tree(&mut runner).expect("a run").current());
+    runs.find(|run| run.check().is_err()).map(|run| format!("{run:?}"))
+}
+
+fn fuzz(space: &Space) -> Option<String> {
+    (0..RUNS).find_map(|byte| space.try_fuzz(&[byte]).err()).map(|failure| failure.to_string())
+}

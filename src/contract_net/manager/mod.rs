@@ -146,6 +146,9 @@ impl<A: AwardRule, R: Rules> Config<A, R> {
 #[cfg_attr(feature = "arbitrary", derive(arbitrary::Arbitrary))]
 pub enum Input {
     /// Adds a task.
+    ///
+    /// Each new task costs a sync. If you create many, handle the messages and timers that arrive in between, because a long
+    /// series of syncs would delay the renewals of leases.
     Create {
         /// A number that no task has had before.
         task: TaskId,

@@ -1,4 +1,4 @@
-//! If a declaration makes the checker skip runs, every kind of check fails, and names the cause.
+//! These declarations make the checker skip runs. Every kind of check must notice that, fail, and name the cause.
 
 use std::time::Duration;
 

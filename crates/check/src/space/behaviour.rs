@@ -34,7 +34,7 @@ pub(crate) trait Behaviour: Send + Sync {
     fn be_thorough(&self);
     /// What properties or the history could not be shown so far.
     fn caveats(&self) -> Vec<String>;
-    /// Adds a caveat of a live run, or of a search that is being resumed.
+    /// Adds a caveat of a random run, or of a search that is being resumed.
     fn add_caveat(&self, caveat: &str);
 
     /// The first start of all nodes.

@@ -25,7 +25,7 @@ pub(crate) struct Beginning {
     pub(crate) has_used_messages: bool,
     /// The messages of the prologue that have arrived, and are still in the network.
     pub(super) repeated: Messages,
-    /// The messages of the starts and the first inputs that were dropped as dead. Those of a prologue are not among them.
+    /// The messages that a start or a first input has sent, and that were dropped as dead. A prologue adds none.
     pub(super) dropped: Vec<u32>,
 }
 

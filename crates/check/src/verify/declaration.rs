@@ -14,7 +14,7 @@ use crate::space::state::State;
 use crate::trace::describe_event;
 use crate::verify::{digests, standstill};
 
-/// [`idle_at_first`] gives up after this many states, because a history can count crashes without end.
+/// [`idle_at_first`] accepts a cluster after this many states, because a history can count crashes without end.
 const MAX_IDLE_STATES: usize = 1000;
 
 /// The flaw that is known before the search begins.

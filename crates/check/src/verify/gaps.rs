@@ -39,14 +39,14 @@ pub(crate) fn refuse(space: &Space, caveats: &mut Vec<String>) -> Result<(), Fla
     }
 }
 
-/// Refuses the gaps that the random runs of this space have met so far.
+/// Fails if the random runs of this space have met a gap that is not acknowledged.
 pub(crate) fn refuse_met(space: &Space) -> Result<(), Flaw> {
     let mut caveats = space.behaviour.caveats();
     caveats.extend(of_crashes(space));
     refuse(space, &mut caveats)
 }
 
-/// The gaps that the space has met in its crashes so far.
+/// The gaps that the space has met so far while it worked out the crashes of nodes.
 pub(super) fn of_crashes(space: &Space) -> Vec<String> {
     let mut gaps = Vec::new();
     if space.tables.has_unnamed_crash.load(Ordering::Relaxed) {

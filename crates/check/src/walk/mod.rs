@@ -35,8 +35,11 @@
 //!
 //! Some declarations make the checker skip runs that the cluster allows, such as a wrong [`dead`](crate::Cluster::dead).
 //! A random run that notices this fails with the property `Declaration` and says what to change, as a [search](crate::Findings)
-//! does. So do all later runs of the same [`Space`]. [`Model::omits`](crate::Model::omits) can acknowledge the omission.
-//! A run tests only a sample of its dead messages and skipped steps, so it can take many runs to notice a mistake there.
+//! does. All later runs of the same [`Space`] fail too. If [`Model::omits`](crate::Model::omits) acknowledges the omission,
+//! none fails.
+//!
+//! A run tests only a sample of the messages that it drops as dead, and of the events that a node ignores. So it can take many
+//! runs to notice a wrong `dead`, or a history that reacts to an ignored event.
 //!
 //! # The goals
 //!

@@ -172,7 +172,7 @@ impl<'a> LiveRun<'a> {
             return Err(Alarm);
         }
         self.count(space.outcome(&before, action).map_or(0, |outcome| outcome.transitions));
-        // After a crash in the opening, the first messages may never have been sent.
+        // This run has an early crash, so it may never have sent the messages that were dropped before the initial state.
         self.dropped = Default::default();
         self.enter(state);
         Ok(true)

@@ -23,7 +23,7 @@ pub(crate) trait LiveNodes: Send + Sync {
     fn repeats(&self, stimulus: u32) -> bool;
     /// Whether the step that was tried last would leave the history as it is.
     fn history_ignores(&self, stimulus: u32) -> bool;
-    /// Whether a message would leave its receiver as it is, and make it emit only notes.
+    /// Whether a message would leave its receiver as it is, with no effect but [notes](crate::Cluster::notes).
     fn ignores(&self, message: u32) -> bool;
     /// Adds the messages of the step that was tried last.
     fn sends(&self, messages: &mut Vec<u32>);

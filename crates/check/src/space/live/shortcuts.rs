@@ -1,6 +1,6 @@
-//! Tests two shortcuts of a live run: it drops dead messages, and it skips the steps that change nothing.
+//! A random run drops dead messages, and skips the steps that change nothing. While it runs, it tests a sample of both.
 //!
-//! If a shortcut hides something, the space gets the same [gap](gaps) as in a search.
+//! If a sample shows that the shortcut hides something, the space gets the same [gap](gaps) as in a search.
 
 use althing::node::NodeId;
 
@@ -10,9 +10,10 @@ use crate::faults::network::MAX_NODES;
 use crate::space::Space;
 use crate::verify::gaps;
 
-/// A dropped message is tried at the first changes of its receiver, and at one in this many later ones.
-const RETRY_EVERY: u32 = 8;
+/// A dropped message is tried at this many first changes of its receiver.
 const FIRST_RETRIES: u32 = 8;
+/// Later, it is tried at one in this many changes.
+const RETRY_EVERY: u32 = 8;
 
 impl LiveRun<'_> {
     /// Tests that the history ignores the step that was tried last, which the run skips.
@@ -22,7 +23,7 @@ impl LiveRun<'_> {
         }
     }
 
-    /// Tests that a node which has changed still ignores one of the messages that were dropped on their way to it.
+    /// Picks one of the dropped messages to a node that has changed, and tests that the node would still ignore it.
     pub(super) fn test_dropped_message(&self, node: NodeId) {
         let dropped = &self.dropped[node.index()];
         let changes = self.versions[node.index()];
@@ -36,7 +37,7 @@ impl LiveRun<'_> {
             return;
         }
 
-        // A model that acknowledges this gap goes on, and would collect endless examples.
+        // Only the first example is kept. If the model acknowledges this gap, its runs go on and find ever more.
         let space = self.space;
         if !space.behaviour.caveats().iter().any(|caveat| caveat.starts_with(gaps::REVIVAL)) {
             let step = space.told_step(space.step_of(self.number(node), message));
@@ -46,7 +47,7 @@ impl LiveRun<'_> {
     }
 }
 
-/// The messages to each node that were dropped on the way to the initial state.
+/// The messages to each node that were dropped before the initial state.
 pub(super) fn dropped_at_first(space: &Space) -> [Vec<u32>; MAX_NODES] {
     let mut dropped: [Vec<u32>; MAX_NODES] = Default::default();
     for message in space.beginning().iter().flat_map(|beginning| &beginning.dropped) {

@@ -110,7 +110,7 @@ impl Space {
     /// Each [caveat](Walk::caveats) is written to standard error once.
     ///
     /// The same bytes give the same run and the same story in every process, whatever this space was used for before. The
-    /// exception is a space that has [skipped runs](crate::walk#skipped-runs): it fails for every later input.
+    /// exception is that once an input has failed for [skipped runs](crate::walk#skipped-runs), every later input fails too.
     ///
     /// # Panics
     /// If an invariant is violated. The message tells the story, with only the steps that are needed.

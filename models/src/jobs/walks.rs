@@ -50,7 +50,8 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         retries: draw.one_in(4),
         busy: working && sessions == contractors && draw.one_in(3),
         goals: false,
-        endless: draw.one_in(RARELY),
+        // This lets leases expire, which is safe only with clocks, and a reliable cluster has none.
+        endless: draw.one_in(RARELY) && !reliable,
         large: false,
         dies: working && reliable && sessions == contractors && draw.one_in(2),
     };

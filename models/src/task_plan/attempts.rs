@@ -100,7 +100,9 @@ pub(super) fn delay_kept(turn: &Turn<'_>) -> bool {
         let Some(Pause::Backoff(delay) | Pause::Declined(delay, _)) = &was.details.pause else { return true };
         let own = |purpose| matches!(purpose, Purpose::Delay(task, _) if task == was.id);
         // Only a decline lets another award begin during its delay. Its timer then names an earlier award.
-        let is_latest = turn.timer == Some(Purpose::Delay(was.id, was.known.epoch));
+        // After a restart it names the latest award, so only the duration tells its late expiry from the next delay's.
+        let is_latest = turn.timer == Some(Purpose::Delay(was.id, was.known.epoch))
+            && turn.duration == Some(delay.length);
         let may_be_due =
             turn.timer.is_some_and(own) && matches!(was.details.pause, Some(Pause::Declined(..)));
         if is_latest || turn.action() == Some(&Action::Retry(was.id)) && !was.has_ended() {

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
+use std::time::Duration;
 
 use althing::contract_net::ledger::{self, Command, Phase, UnallocatedReason};
 use althing::contract_net::{AgentId, TaskId};
@@ -49,6 +50,8 @@ pub(super) struct Turn<'a> {
     pub(super) after: Tasks<'a>,
     pub(super) request: Option<&'a server::Request>,
     pub(super) timer: Option<Purpose>,
+    /// The duration of the timer that has expired.
+    pub(super) duration: Option<Duration>,
     step: &'a dyn Effects,
 }
 
@@ -260,11 +263,13 @@ impl<'a> Turn<'a> {
     pub(super) fn of<R: Rules>(step: &'a Step<'_, TaskServer<R>>) -> Option<Self> {
         let (request, timer) = match step.cause {
             Cause::Event(Event::Input((_, request))) => (Some(request), None),
-            Cause::Event(Event::Timer(timer)) => (None, Some(timer.purpose())),
+            Cause::Event(Event::Timer(timer)) => (None, Some(timer)),
             Cause::Event(Event::Message { .. }) | Cause::Restart => (None, None),
         };
         let (before, after) = (Tasks(step.disk), Tasks(step.after.state()));
-        (!step.crashed).then_some(Self { before, after, request, timer, step })
+        let duration = timer.map(|timer| timer.duration());
+        let timer = timer.map(|timer| timer.purpose());
+        (!step.crashed).then_some(Self { before, after, request, timer, duration, step })
     }
 
     pub(super) fn effects(&self) -> &'a dyn Effects {

@@ -9,8 +9,8 @@ use crate::base::panics::catch;
 use crate::base::unflushed;
 use crate::interpreter::Interpreter;
 use crate::interpreter::machines::Ran;
+use crate::space::gaps;
 use crate::trace::describe_effects;
-use crate::verify::gaps;
 
 /// A step with two equally likely outcomes passes this many runs once in 5·10¹¹ checks.
 const MAX_RUNS: usize = 40;

@@ -9,7 +9,7 @@ use crate::interpreter::Interpreter;
 use crate::interpreter::observe::Shown;
 use crate::interpreter::step::Performed;
 use crate::space::behaviour::{Behaviour, Causes, Life, Outcome, Restart};
-use crate::verify::gaps;
+use crate::space::gaps;
 
 impl Interpreter {
     pub(super) fn points<'a>(&self, deed: &'a Deed) -> &'a CrashPoints {

@@ -12,6 +12,7 @@ pub(crate) mod digests;
 mod expand;
 mod fingerprints;
 pub(crate) mod flaw;
+pub(crate) mod gaps;
 pub(crate) mod initial;
 mod link_faults;
 pub(crate) mod links;

@@ -4,11 +4,12 @@ use crate::base::limits::Limits;
 use crate::record;
 use crate::space::Space;
 use crate::space::flaw::Flaw;
+use crate::space::gaps;
+use crate::verify::blame;
 use crate::verify::caveats::GOALS_UNCHECKED;
 use crate::verify::findings::Findings;
 use crate::verify::liveness::{GoalReport, INVARIANTS_UNCHECKED};
 use crate::verify::report::{PropertyReport, Report, Status};
-use crate::verify::{blame, gaps};
 
 /// Checks the goals, unless the findings have already failed or the model acknowledges that it omits them.
 pub(crate) fn add_goals(space: &Space, mut findings: Findings, limits: &Limits) -> Findings {

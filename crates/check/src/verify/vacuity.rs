@@ -12,10 +12,10 @@ use crate::base::panics::catch;
 use crate::faults::network::Network;
 use crate::space::Space;
 use crate::space::behaviour::{Life, Offers, Outcome};
+use crate::space::gaps;
 use crate::space::messages::{Messages, numbers};
 use crate::trace::shortened;
 use crate::verify::coverage::{Coverage, armed_timers};
-use crate::verify::gaps;
 
 /// How many inputs, timers or properties a caveat names.
 const MAX_NAMED: usize = 3;

@@ -97,6 +97,7 @@ use crate::base::dice::Dice;
 use crate::base::panics::catch;
 use crate::space::Space;
 use crate::space::flaw::DECLARATION;
+use crate::space::gaps;
 use crate::space::live::{Alarm, LiveRun};
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
@@ -104,7 +105,7 @@ use crate::verify::caveats::limits_so_far;
 use crate::verify::liveness::sample::{self, Stop};
 use crate::verify::liveness::verdict::{self, Verdict};
 use crate::verify::liveness::{caveats_of_fair_runs, retell};
-use crate::verify::{declaration, digests, gaps};
+use crate::verify::{declaration, digests};
 use scheduler::{Halt, Scheduler};
 use sightings::Lookout;
 

@@ -5,10 +5,11 @@ use crate::base::panics::catch;
 use crate::record;
 use crate::space::Space;
 use crate::space::flaw::{DECLARATION, Flaw};
+use crate::space::gaps;
 use crate::space::state::{Action, State};
 use crate::trace::Trace;
+use crate::verify::declaration;
 use crate::verify::liveness::{retell, verdict};
-use crate::verify::{declaration, gaps};
 
 const UNCONFIRMED: &str = "a step or a property did something else when it was repeated, as if it used a HashMap, a clock or \
                            a random number; the last of these steps is the first suspect";

@@ -8,7 +8,7 @@ use super::LiveRun;
 use crate::base::panics::catch;
 use crate::faults::network::MAX_NODES;
 use crate::space::Space;
-use crate::verify::gaps;
+use crate::space::gaps;
 
 /// A dropped message is tried at this many first changes of its receiver.
 const FIRST_RETRIES: u32 = 8;

@@ -12,10 +12,11 @@ use crate::declare::cluster::Cluster;
 use crate::record;
 use crate::space::Space;
 use crate::space::flaw::Flaw;
+use crate::space::gaps;
 use crate::tools::testing::{Failure, notes};
 use crate::trace::Trace;
+use crate::verify::declaration;
 use crate::verify::liveness::verdict::Verdict;
-use crate::verify::{declaration, gaps};
 use crate::walk::{Sightings, Violation, Walk, choices};
 
 /// A short input is continued at random, once to each of these numbers of steps. A fuzzer begins with a few bytes and lengthens

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::search::watch::GROWTH_ADVICE;
+use crate::space::gaps::contains_words;
 use crate::tools::model::Model;
 use crate::tools::model::omission::Omission;
 use crate::trace::shortened;
 use crate::verify::coverage::{Coverage, MISSED_INPUTS, MISSED_TIMERS};
 use crate::verify::findings::Findings;
-use crate::verify::gaps::contains_words;
 use crate::verify::vacuity::naming;
 
 /// For timers and for inputs: how a note begins if nothing like the event has happened, and how if it has happened for another

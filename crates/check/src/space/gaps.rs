@@ -47,7 +47,7 @@ pub(crate) fn refuse_met(space: &Space) -> Result<(), Flaw> {
 }
 
 /// The gaps that the space has met so far while it worked out the crashes of nodes.
-pub(super) fn of_crashes(space: &Space) -> Vec<String> {
+pub(crate) fn of_crashes(space: &Space) -> Vec<String> {
     let mut gaps = Vec::new();
     if space.tables.has_unnamed_crash.load(Ordering::Relaxed) {
         gaps.push(UNNAMED_CRASHES.into());
@@ -58,7 +58,7 @@ pub(super) fn of_crashes(space: &Space) -> Vec<String> {
     gaps
 }
 
-pub(super) fn is_acknowledged(space: &Space, caveat: &str) -> bool {
+pub(crate) fn is_acknowledged(space: &Space, caveat: &str) -> bool {
     space.settings.omitted.iter().any(|quote| contains_words(caveat, quote))
 }
 

@@ -182,7 +182,7 @@ fn verdict<S: Scenario>(system: &System<S>, run: Run<'_, S>) -> Result<(), Failu
         return Err(counterexample(run));
     }
     // A fuzzer calls this for each input, so the slower test runs only if it can fail.
-    if !run.has_event() {
+    if !run.has_message_or_input() {
         mistakes::refuse_standstill(system)?;
     }
     Ok(())

@@ -4,11 +4,12 @@ use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash, RandomState};
 use std::{fmt, iter};
 
+use althing::{Event, Op};
 use stateright::{Expectation, Model};
 
-use crate::odds;
 use crate::run::Run;
 use crate::system::{Action, Scenario, StateOf, System};
+use crate::{odds, panics};
 
 /// Before a search, this many random runs test the hashes and the determinism.
 const RUNS: u8 = 32;
@@ -24,7 +25,7 @@ pub enum Mistake {
         /// The name of the property.
         property: &'static str,
     },
-    /// No node can ever handle an event.
+    /// No node ever gets a message or an input, and no timeout has an effect.
     NothingHappens,
     /// Two different values have the same hash. stateright knows a state only by its hash, so it would skip one of them.
     IncompleteHash {
@@ -47,7 +48,7 @@ impl fmt::Display for Mistake {
                  Use `sometimes`, or a liveness goal of althing-check."
             ),
             Self::NothingHappens => {
-                write!(f, "No node can handle any event. Does the scenario lack its `inputs` or its `setup`?")
+                write!(f, "No node ever does anything. Does the scenario lack its `inputs` or its `setup`?")
             }
             Self::IncompleteHash { values: [first, second] } => write!(
                 f,
@@ -70,21 +71,33 @@ pub(crate) fn refuse_liveness<S: Scenario>(system: &System<S>) -> Result<(), Mis
     }
 }
 
-/// Refuses a system in which nothing can happen, apart from crashes that change no machine.
+/// Refuses a system in which nothing can happen, apart from crashes and timeouts that change nothing.
 pub(crate) fn refuse_standstill<S: Scenario>(system: &System<S>) -> Result<(), Mistake> {
     let start = system.initial_state();
     let mut actions = Vec::new();
     system.actions(&start, &mut actions);
 
-    let is_idle_crash = |action: Action<S::Node>| {
-        matches!(action, Action::Crash { .. })
-            && system.next_state(&start, action).is_none_or(|next| next.machines().eq(start.machines()))
-    };
-
-    if system.scenario.setup().is_empty() && actions.into_iter().all(is_idle_crash) {
+    if system.scenario.setup().is_empty() && actions.iter().all(|action| is_idle(system, &start, action)) {
         return Err(Mistake::NothingHappens);
     }
     Ok(())
+}
+
+/// Whether the action is a crash that changes no machine, or a timeout that at most restarts its own timer.
+fn is_idle<S: Scenario>(system: &System<S>, state: &StateOf<S>, action: &Action<S::Node>) -> bool {
+    let expired_timer = match action {
+        Action::Crash { .. } => None,
+        Action::Step(_, Event::Timer(timer)) => Some(*timer),
+        Action::Step(..) | Action::Continue(_) => return false,
+    };
+
+    let mut next = state.clone();
+    let mut ops = Vec::new();
+    let outcome =
+        panics::catch(|| system.apply_and_observe(&mut next, action, &mut |op| ops.push(op.clone())));
+
+    let has_effects = expired_timer.is_some_and(|timer| ops.iter().any(|op| *op != Op::Arm(timer)));
+    outcome.is_ok() && !has_effects && next.machines().eq(state.machines())
 }
 
 /// Tests two assumptions of a search on random runs: different states have different hashes, and a step has one result.

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use althing::Op;
+use althing::{Event, Op};
 use stateright::{Expectation, Model};
 
 use crate::panics;
@@ -153,9 +153,11 @@ impl<'a, S: Scenario> Run<'a, S> {
         steps
     }
 
-    /// Whether any node handles a message, a timeout or an input.
-    pub(crate) fn has_event(&self) -> bool {
-        self.actions.iter().any(|action| matches!(action, Action::Step(..)))
+    /// Whether any node handles a message or an input.
+    pub(crate) fn has_message_or_input(&self) -> bool {
+        self.actions
+            .iter()
+            .any(|action| matches!(action, Action::Step(_, Event::Message { .. } | Event::Input(_))))
     }
 
     /// Any two panics count as the same bug, because a message often contains values that shrinking changes.

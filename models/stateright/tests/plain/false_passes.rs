@@ -50,12 +50,14 @@ fn a_step_that_depends_on_the_order_of_a_hash_set_is_named() {
 
 #[test]
 fn a_scenario_without_inputs_is_refused() {
-    let system = system(Flaw::NoInputs);
-    let refusal = Failure::Mistaken(Mistake::NothingHappens);
+    for flaw in [Flaw::NoInputs, Flaw::NoInputsButIdleTimer] {
+        let system = system(flaw);
+        let refusal = Failure::Mistaken(Mistake::NothingHappens);
 
-    assert_eq!(fuzz(&system, &[1]), Err(refusal.clone()));
-    assert_eq!(walk(&system, &[1; 20]), Err(refusal.clone()));
-    assert_eq!(search(system), Err(refusal));
+        assert_eq!(fuzz(&system, &[1]), Err(refusal.clone()), "{flaw:?}");
+        assert_eq!(walk(&system, &[1; 20]), Err(refusal.clone()), "{flaw:?}");
+        assert_eq!(search(system), Err(refusal), "{flaw:?}");
+    }
 }
 
 #[test]
@@ -92,6 +94,7 @@ enum Flaw {
     HashSkipsCount,
     IteratesHashSet,
     NoInputs,
+    NoInputsButIdleTimer,
     Overflows,
 }
 
@@ -125,7 +128,10 @@ impl Machine for Node {
     type Timer = ();
     type Output = u8;
 
-    fn restart((id, flaw): Self::Config, (): (), _: &mut Outbox<Self>) -> Self {
+    fn restart((id, flaw): Self::Config, (): (), out: &mut Outbox<Self>) -> Self {
+        if flaw == Flaw::NoInputsButIdleTimer {
+            out.arm(());
+        }
         Self { id, flaw, count: 0 }
     }
 
@@ -134,6 +140,7 @@ impl Machine for Node {
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
         match event {
             Event::Message { message: Message::Data(number), .. } => self.receive(number, out),
+            Event::Timer(()) => out.arm(()),
             _ if self.count < MESSAGES => {
                 self.count += 1;
                 out.send(RECEIVER, Message::Data(self.count));
@@ -204,6 +211,7 @@ impl<const HAS_GOAL: bool> Scenario for Transfer<HAS_GOAL> {
     }
 
     fn inputs(&self, node: &Node) -> Vec<()> {
-        if node.id == SENDER && node.count == 0 && self.0 != Flaw::NoInputs { vec![()] } else { Vec::new() }
+        let is_forgotten = matches!(self.0, Flaw::NoInputs | Flaw::NoInputsButIdleTimer);
+        if node.id == SENDER && node.count == 0 && !is_forgotten { vec![()] } else { Vec::new() }
     }
 }

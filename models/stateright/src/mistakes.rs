@@ -25,7 +25,7 @@ pub enum Mistake {
         /// The name of the property.
         property: &'static str,
     },
-    /// No node ever gets a message or an input, and no timeout has an effect.
+    /// No node gets a message or an input, no crash changes a machine, and each timeout only stops or restarts its own timer.
     NothingHappens,
     /// Two different values have the same hash. stateright knows a state only by its hash, so it would skip one of them.
     IncompleteHash {
@@ -48,7 +48,10 @@ impl fmt::Display for Mistake {
                  Use `sometimes`, or a liveness goal of althing-check."
             ),
             Self::NothingHappens => {
-                write!(f, "No node ever does anything. Does the scenario lack its `inputs` or its `setup`?")
+                write!(
+                    f,
+                    "Nothing happens once the nodes have started. Does the scenario lack its `inputs` or its `setup`?"
+                )
             }
             Self::IncompleteHash { values: [first, second] } => write!(
                 f,
@@ -71,7 +74,7 @@ pub(crate) fn refuse_liveness<S: Scenario>(system: &System<S>) -> Result<(), Mis
     }
 }
 
-/// Refuses a system in which nothing can happen, apart from crashes and timeouts that change nothing.
+/// Refuses a system without a setup if every action of its initial state [is idle](is_idle).
 pub(crate) fn refuse_standstill<S: Scenario>(system: &System<S>) -> Result<(), Mistake> {
     let start = system.initial_state();
     let mut actions = Vec::new();
@@ -83,7 +86,7 @@ pub(crate) fn refuse_standstill<S: Scenario>(system: &System<S>) -> Result<(), M
     Ok(())
 }
 
-/// Whether the action is a crash that changes no machine, or a timeout that at most restarts its own timer.
+/// An idle action leaves every machine as it is. It is a crash, or a timeout that only stops or restarts its own timer.
 fn is_idle<S: Scenario>(system: &System<S>, state: &StateOf<S>, action: &Action<S::Node>) -> bool {
     let expired_timer = match action {
         Action::Crash { .. } => None,
@@ -96,8 +99,13 @@ fn is_idle<S: Scenario>(system: &System<S>, state: &StateOf<S>, action: &Action<
     let outcome =
         panics::catch(|| system.apply_and_observe(&mut next, action, &mut |op| ops.push(op.clone())));
 
-    let has_effects = expired_timer.is_some_and(|timer| ops.iter().any(|op| *op != Op::Arm(timer)));
-    outcome.is_ok() && !has_effects && next.machines().eq(state.machines())
+    if let Some(timer) = expired_timer {
+        ops.retain(|op| *op != Op::Arm(timer) && *op != Op::Disarm(timer));
+        if !ops.is_empty() {
+            return false;
+        }
+    }
+    outcome.is_ok() && next.machines().eq(state.machines())
 }
 
 /// Tests two assumptions of a search on random runs: different states have different hashes, and a step has one result.

@@ -140,7 +140,10 @@ impl Machine for Node {
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
         match event {
             Event::Message { message: Message::Data(number), .. } => self.receive(number, out),
-            Event::Timer(()) => out.arm(()),
+            Event::Timer(()) => {
+                out.disarm(());
+                out.arm(());
+            }
             _ if self.count < MESSAGES => {
                 self.count += 1;
                 out.send(RECEIVER, Message::Data(self.count));

@@ -182,8 +182,19 @@ impl Round<'_> {
             match lists {
                 Some(mut lists) if lists.iter().all(|list| *list == lists[0]) => return Ok(lists.remove(0)),
                 Some(_) => return Err(self.wrong("the servers have different lists on their disks".into())),
-                // Something was under way. A moment later, all of them have it.
-                None => sleep(Duration::from_secs(2)).await,
+                // Something was under way. A moment after the servers have restarted, all of them have it.
+                None => {
+                    self.wait_until_healthy().await;
+                    sleep(Duration::from_secs(1)).await;
+                }
+            }
+        }
+    }
+
+    async fn wait_until_healthy(&self) {
+        for port in self.cluster.client_ports() {
+            while !matches!(exchange(port, "GET", "/health", &Value::Null).await, Ok((200, _))) {
+                sleep(Duration::from_millis(50)).await;
             }
         }
     }

@@ -1,4 +1,4 @@
-// The kit's HTML traces and Mermaid diagrams in a real browser. The program in crates/outsider writes them.
+// The kit's HTML traces and Mermaid diagrams in a real browser. The program in tests/outsider writes them.
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -13,7 +13,7 @@ import { built, launch } from './harness.js';
 
 /** How long anything may take. It only ends tests that would hang. */
 const LIMIT = 120_000;
-/** The hostile text and property of crates/outsider, with their control characters escaped. */
+/** The hostile text and property of tests/outsider, with their control characters escaped. */
 const HOSTILE = 'wrap: </script><!-- <b>"a" \'b\' `c`</b> <img src=x onerror=alert(1)> &lt; #35; %%{init: {}}%% '
   + '$$x$$ style:#f00; \ufb02\u00b0lt\u00b6\u00df \\u2028\\u202e\\u001b[2J\\u000d\nend';
 const PROPERTY = '</title><b>a/b;\\u001b#';

@@ -130,10 +130,10 @@ pub enum ManagerInput {
     /// Adds a job with this key and this task, unless the key exists or the manager is full: it keeps a million jobs, and
     /// takes no more once their keys, tasks and results have 1 GiB. [`JobManager::job`] tells the outcome.
     Submit(Text, Text),
-    /// Forgets the job with this key. Work on it is told to stop when its lease ends, or at the next renewal of its session.
+    /// Forgets the job with this key. Work on it is told to stop at the next renewal of its lease, or when that lease ends.
     Remove(Text),
     /// Like `Submit`, but the job is abandoned once this many awards have ended without a result. Those that a contractor
-    /// gives back or declines do not count.
+    /// gives back do not count.
     SubmitWithLimit(Text, Text, NonZeroU32),
     /// Asks for a node that was never used, for one start of a [`SessionContractor`](super::session::SessionContractor). The
     /// numbers begin at 128. There is no answer once all four billion are used up.

@@ -22,7 +22,7 @@ impl<Key: Ord> Workers<Key> {
         is_free
     }
 
-    /// Frees the key, if this attempt has it. One that has lost an auction or was refused must not free another's key.
+    /// Frees the key, if this attempt has it. One that was refused must not free another's key.
     pub(crate) fn release(&mut self, key: &Key, attempt: TaskId) {
         if self.of(key) == Some(attempt) {
             self.0.remove(key);

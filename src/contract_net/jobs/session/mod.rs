@@ -1,5 +1,5 @@
-//! The protocol of a contractor that has no disk, and one lease for all its jobs. It follows the sessions of Chubby (Burrows
-//! 2006).
+//! The protocol between the manager and a contractor, which has no disk, and one lease for all its jobs. It follows the sessions
+//! of Chubby (Burrows 2006).
 //!
 //! ```text
 //! contractor                          manager

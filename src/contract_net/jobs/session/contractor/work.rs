@@ -1,4 +1,4 @@
-//! The bids and the work of a contractor with a session.
+//! The bids and the work of a contractor.
 
 use alloc::vec;
 use alloc::vec::Vec;

@@ -42,7 +42,7 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
     (
         &["jobs"],
         CRASH_IN_PROLOGUE,
-        "in the profile `replaced-crash`, a crash can interrupt a later submission and its auction",
+        "in the profiles `replaced-crash` and `backlog-crash`, a crash can interrupt a later submission and its auction",
     ),
     (
         &["voter-replacement"],

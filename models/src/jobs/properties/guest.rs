@@ -1,4 +1,4 @@
-//! The promises of a contractor with a session that one step or one state can show.
+//! The promises of a contractor that one step or one state can show.
 
 use std::collections::BTreeSet;
 
@@ -12,6 +12,7 @@ use althing_check::Cell;
 use super::links::messages;
 use crate::effects::{STRANGER, event, outputs, sent, try_step};
 use crate::jobs::Node;
+use crate::jobs::environment::result;
 use crate::jobs::guest::Guest;
 
 /// A live contractor before and after an event that no crash has interrupted.
@@ -63,6 +64,17 @@ pub(super) fn only_leased_work_counts(step: &Step<'_, Node>) -> bool {
             }
             _ => true,
         })
+}
+
+/// A contractor sends only the results that it keeps, each for its own attempt.
+pub(super) fn only_kept_results_are_sent(step: &Step<'_, Node>) -> bool {
+    let Some((_, _, after)) = handled(step) else { return true };
+    replies(step).all(|reply| match reply {
+        Reply::Report(attempt, Report::Done { result: reported, .. }) => {
+            unreported(after).contains(attempt) && *reported == result(*attempt)
+        }
+        _ => true,
+    })
 }
 
 /// A result stays until the manager has answered, and each new link carries it again.

@@ -126,7 +126,7 @@ pub(super) const CASES: &[Case] = &[
         model: "jobs",
         tiny: &["attempts=1"],
         small: &["from-the-start", "prices"],
-        random: "contractors=3,jobs=2,attempts=5,claims=3,setbacks=1,replaces=1,crashes=2",
+        random: "contractors=3,jobs=2,attempts=5,claims=3,links=3,questions=8,setbacks=1,replaces=1,crashes=2",
         mutant: "jobs-inherit-results",
     },
     Case {

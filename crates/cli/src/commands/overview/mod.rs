@@ -42,7 +42,7 @@ const OTHERS: &[Highlight] = &[
     Highlight {
         title: "One worker per job",
         model: "jobs",
-        bounds: "contractors=2,sessions=2,crashes=1,capacity=1,results=0,newcomer=1",
+        bounds: "contractors=2,crashes=1,capacity=1,results=0,newcomer=1",
         mutant: "jobs-equal-session-leases",
         fault: "the manager's lease is only as long as the contractor's",
     },
@@ -109,8 +109,7 @@ mod tests {
                     assert_eq!(bound("check_quorum") == 1, config.check_quorum());
                 }
                 "leadership" => assert_eq!(bound("fast"), bound("nodes")),
-                "jobs" => assert_eq!(bound("sessions"), bound("contractors")),
-                "contract-net" | "contract-net-timed" | "task-plan" | "paxos" | "register" => {}
+                "contract-net" | "contract-net-timed" | "jobs" | "task-plan" | "paxos" | "register" => {}
                 _ => panic!("say here which settings the users of {model} get"),
             }
         }

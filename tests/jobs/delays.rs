@@ -8,7 +8,7 @@ use althing_test_support::sized;
 use proptest::collection::vec;
 use proptest::prelude::*;
 
-use super::net::{HOUR, Net, Node};
+use super::net::{HOUR, Net};
 use super::retries::{run_with_broken, submit_with_limit};
 
 /// Submits a job whose first attempt asks for a retry after this many milliseconds.
@@ -50,7 +50,7 @@ fn a_days_delay_ends_despite_hourly_restarts() {
         net.run(HOUR);
         hours += 1;
 
-        let visitor = net.add(Node::Session, 1);
+        let visitor = net.add(1);
         net.run(50);
         net.dead.insert(visitor);
     }
@@ -159,7 +159,7 @@ fn a_delay_that_has_passed_or_whose_job_was_removed_does_not_begin_again() {
             net.run(61_000);
         }
         net.crash(0);
-        net.add(Node::Session, 1);
+        net.add(1);
         net.run(1_000);
         assert_eq!(net.result(0), Some("0 by 2"));
     }

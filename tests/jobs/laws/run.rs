@@ -10,7 +10,7 @@ use althing::contract_net::jobs::session::Input;
 use althing::contract_net::jobs::{JobState, ManagerInput};
 
 use super::workload::{BYTES_PER_MILLI, Contractor, Departure, Workload};
-use crate::net::{Net, Node, Seen};
+use crate::net::{Net, Seen};
 
 /// A run ends if nothing at all is seen for this long.
 const SILENCE_MILLIS: u64 = 100_000;
@@ -145,7 +145,7 @@ impl Run {
             }
             Event::Joined { contractor, .. } => {
                 self.contractors.borrow_mut().push(contractor);
-                let node = self.net.add(Node::Session, contractor.capacity);
+                let node = self.net.add(contractor.capacity);
                 if let Some((time, how)) = contractor.departure {
                     self.plan(time, Event::Departed { node, how });
                 }

@@ -70,12 +70,12 @@ const MACHINES: [Machine; 5] = [
         folder: "src/contract_net/contractor",
         harness: "models/proof/harness/src/one_worker/contractor.rs",
         entries: "Contractor::restart Contractor::step Config::new Config::with_rules Contractor::config",
-        // `step` and `restart` call these. The last one is outside the proof, and only `jobs` calls it.
+        // `step` and `restart` call these.
         others: "Contractor::start Contractor::receive Contractor::expire Contractor::handle Contractor::answer_announcement \
                  Contractor::send_bid Contractor::refuse_to_bid Contractor::drop_rejected_bid Contractor::bid_expires \
                  Contractor::forget_call Contractor::answer_award Contractor::resume_after_restart Contractor::send_claim \
                  Contractor::work_under_grant Contractor::lease_runs_out Contractor::finish_work Contractor::record_outcome \
-                 Contractor::send_report Contractor::settle Contractor::forget",
+                 Contractor::send_report Contractor::settle",
     },
     Machine {
         check: "one-worker/methods/manager",
@@ -84,17 +84,17 @@ const MACHINES: [Machine; 5] = [
         harness: "models/proof/harness/src/one_worker/manager.rs",
         entries: "Manager::restart Manager::step Manager::serve_queue Manager::award_or_wait Manager::wait_for_others \
                   Manager::wait_or_end_round Config::new Config::with_award Config::with_windows \
-                  Config::without_queue Config::with_rules Manager::config",
-        // `step` and `restart` call these. The last one is outside the proof, and only `jobs` calls it.
-        others: "Manager::start Manager::receive Manager::expire Manager::handle Manager::commit Manager::begin_round \
-                 Manager::announce Manager::leave Manager::end_bidding Manager::end_backoff Manager::stop_bidding \
+                  Config::with_rules Manager::config",
+        // `step` and `restart` call these.
+        others: "Manager::start Manager::receive Manager::expire Manager::handle Manager::begin_round \
+                 Manager::leave Manager::end_bidding Manager::end_backoff Manager::stop_bidding \
                  Manager::count_down_if_unwanted Manager::reject_bidders Manager::receive_answer Manager::put_back \
                  Manager::award_best_bid Manager::award_choice Manager::send_award Manager::resend Manager::answer_claim \
                  Manager::begin_lease Manager::stop_timers Manager::answer_decline Manager::lease_ran_out \
-                 Manager::answer_report Manager::release Manager::clear Manager::cancel Manager::keep_things \
+                 Manager::answer_report Manager::clear Manager::cancel Manager::keep_things \
                  Manager::worker_has_stopped Manager::forget Manager::forget_if_unneeded Manager::raise_floor \
                  Manager::send_floor Auction::ask Auction::start Auction::stop Auction::end_backoff Auction::lapse \
-                 Auction::renew_backoff Auction::remove Auction::answer Manager::forget_agent",
+                 Auction::renew_backoff Auction::remove Auction::answer",
     },
 ];
 

@@ -18,7 +18,7 @@ use crate::{log, node};
 
 const LOOKUP_PAUSE: Duration = Duration::from_millis(250);
 
-/// Who a process is in an election or a contract net, and where it keeps its data.
+/// Who a voter of an election or the manager of a job queue is, and where it keeps its data.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Setup {
@@ -26,7 +26,7 @@ pub struct Setup {
     pub name: String,
     /// The number of this process in the group, from 0 to 127.
     pub id: u8,
-    /// The folder of its journal. A process that has lost it is refused by all that knew it. A voter stores that refusal.
+    /// The folder of its journal. A voter that has lost it is refused by all that knew it, and stores that refusal.
     pub folder: PathBuf,
     /// Replaces a voter's lost folder while the other voters run. Start it with an empty folder, and with a higher number than
     /// this id ever had. It takes part once all others have answered, and they refuse the old folder from then on.
@@ -65,7 +65,7 @@ pub enum Error {
     #[error(
         "process {0} knows this id with another folder: two processes have the same id, or a folder was lost. One of three \
          or more voters then needs an empty folder and `Setup::generation` 1. Two voters both need empty folders and \
-         `Election::join_above`. A contractor needs a new id, and after a manager's loss all need empty folders"
+         `Election::join_above`"
     )]
     OtherFolder(u32),
     /// The voters of an election have different settings.
@@ -232,7 +232,7 @@ impl Setup {
         timers: impl Fn(M::Timer) -> RangeInclusive<Duration> + Copy + Send + 'static,
         observer: impl Fn() -> O + Send + 'static,
     ) -> Result<Runner<M>, Error> {
-        let is_replaceable = trust.voter.is_some() && network.peers.len() >= 3;
+        let is_replaceable = trust.voter().is_some() && network.peers.len() >= 3;
         if self.generation > 0 && !is_replaceable {
             return Err(Error::Invalid(
                 "only an election of three or more voters can replace a folder: leave the generation at 0"

@@ -134,7 +134,6 @@ impl Fault {
 
 async fn wipe(world: &Arc<World>, computer: usize) {
     let members: Vec<_> = (0..world.scenario.members).map(|member| world.installation(member)).collect();
-    let wiped = world.fresh(members[computer].id, Role::Stranger);
     match world.scenario.protocol {
         // If all voters lose their folders, they are a new group.
         Protocol::Election => {
@@ -142,33 +141,25 @@ async fn wipe(world: &Arc<World>, computer: usize) {
             if !replacement::is_under_way(world)
                 && members.iter().filter(|it| it.role == Role::Member).count() > 1
             {
-                world.install(computer, wiped).await;
+                world.install(computer, world.fresh(members[computer].id, Role::Stranger)).await;
             }
         }
-        // The manager's folder returns, like a volume that was not mounted. A new contractor would have joined the false one.
+        // The manager's folder returns, like a volume that was not mounted.
         Protocol::Jobs if computer == 0 => {
-            if members[1..].iter().all(|it| world.state().bidders.contains(&it.id)) {
-                world.state().has_had_false_manager = true;
-                world.install(0, world.fresh(0, Role::Idle)).await;
-                sleep(world.duration(4)).await;
-                world.install(0, members[0].clone()).await;
-            }
-        }
-        // A wiped contractor is refused, so it gets a new id after a while.
-        Protocol::Jobs => {
-            world.install(computer, wiped).await;
+            world.install(0, world.fresh(0, Role::Idle)).await;
             sleep(world.duration(4)).await;
-            let id = members.iter().map(|it| it.id).fold(COMPUTERS, usize::max) + 1;
-            world.install(computer, world.fresh(id, Role::Member)).await;
+            world.install(0, members[0].clone()).await;
         }
+        // A contractor has no folder, so it only restarts.
+        Protocol::Jobs => world.install(computer, members[computer].clone()).await,
     }
 }
 
 async fn double(world: &Arc<World>, id: usize) {
     let is_second = match world.scenario.protocol {
         Protocol::Election => world.scenario.members > 1,
-        // An id belongs to the first contractor that the manager meets.
-        Protocol::Jobs => world.state().bidders.contains(&id),
+        // Nobody would connect to a second manager.
+        Protocol::Jobs => id != 0,
     };
     if is_second {
         let ours = world.fresh(id, Role::Stranger);

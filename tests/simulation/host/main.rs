@@ -6,7 +6,7 @@
 //!
 //! A seed chooses:
 //!
-//! - **The group:** 1 to 5 voters, or 1 to 3 contractors with sessions or folders; a lease of 10 ms to 24 hours; payloads
+//! - **The group:** 1 to 5 voters, or 1 to 3 contractors; a lease of 10 ms to 24 hours; payloads
 //!   of up to 1 MiB; clocks that are off by 9 %.
 //! - **The links:** round trips of up to 5 s, 100 kB/s or more, lookups of up to 6 s, a silent first address, mutual TLS.
 //! - **The applications:** calls in any order, dropped at any `await`; work that returns early, panics, hangs, or leaves a

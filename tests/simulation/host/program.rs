@@ -143,7 +143,6 @@ impl Program {
 pub(crate) fn is_refusal(error: &Error) -> bool {
     // This must also compile with release 0.3.0, which has no variant for the other cases.
     matches!(error, Error::OtherFolder(_) | Error::Disagreement(_))
-        || error.to_string().contains("belongs to another manager")
         || error.to_string().contains("refused for good")
         || error.to_string().contains("cannot join the manager")
 }

@@ -111,7 +111,6 @@ fn each_law_can_be_broken() {
         (Mutant::DisksGoBack, Law::TokensGrow),
         (Mutant::DisksGoBack, Law::JobsAreKept),
         (Mutant::ClocksMissSuspends, Law::LeasesEnd),
-        (Mutant::MembersLoseFolders, Law::StrangersAreHarmless),
         (Mutant::NobodyBids, Law::Progress),
         (Mutant::NobodyBids, Law::SlowLinksWork),
         (Mutant::FoldersStayLocked, Law::StartsAgain),
@@ -129,6 +128,7 @@ fn each_law_can_be_broken() {
 fn a_misused_election_breaks_the_laws() {
     for (mutant, law) in [
         (Mutant::StopsAreConfirmedEarly, Law::OneHolder),
+        (Mutant::MembersLoseFolders, Law::StrangersAreHarmless),
         (Mutant::GenerationsRepeat, Law::StrangersAreHarmless),
         (Mutant::WatchesMisname, Law::WatchesAgree),
     ] {

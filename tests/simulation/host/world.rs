@@ -63,9 +63,6 @@ pub(crate) struct State {
     pub(crate) suspended: Duration,
     /// The number of pauses and suspends, which keep work from stopping in time.
     pub(crate) stalls: u64,
-    /// The ids of the contractors that were asked to bid, so the manager has met them.
-    pub(crate) bidders: BTreeSet<usize>,
-    pub(crate) has_had_false_manager: bool,
     pub(crate) latest_holder: usize,
     /// The voters that have heard of a leader with their current folders, and so take part.
     pub(crate) participants: BTreeSet<usize>,

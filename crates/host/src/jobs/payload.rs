@@ -53,6 +53,11 @@ pub(super) fn decode<T: Portable>(json: &str) -> serde_json::Result<T> {
     })
 }
 
+/// Decodes what a contractor has delivered.
+pub(super) fn decode_outcome<R: Portable>(json: &str) -> Outcome<R> {
+    decode(json).unwrap_or_else(|error| Err(format!("its result has another type: {error}")))
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;

@@ -93,15 +93,9 @@ impl<T> Inbox<T> {
 pub(super) struct Losses {
     nodes: Mutex<NodeSet>,
     changed: Notify,
-    /// Whether the host also wants to hear of each new connection.
-    pub(super) includes_connections: bool,
 }
 
 impl Losses {
-    pub(super) fn new(includes_connections: bool) -> Self {
-        Self { includes_connections, ..Self::default() }
-    }
-
     pub(super) fn report(&self, node: NodeId) {
         let mut nodes = crate::lock(&self.nodes);
         *nodes = nodes.with(node);

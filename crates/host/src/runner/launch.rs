@@ -52,7 +52,7 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         let id = self.config.network.id;
         let prepare = async {
             let clock = if L::COUNTS_SUSPEND { Clock::Boot } else { Clock::Runtime(Instant::now()) };
-            self.prepare(open()?, sockets, Background::Thread, clock, Trust::ANYBODY).await
+            self.prepare(open()?, sockets, Background::Thread, clock, Trust::Anybody).await
         };
         hand_over(prepare, |task| spawn_thread(id, task)).await
     }
@@ -63,7 +63,7 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         storage: S,
         sockets: impl Sockets,
     ) -> Result<(Handle<L::Order>, impl Future<Output = ()> + Send), Error> {
-        self.prepare(storage, sockets, Background::Caller, Clock::Runtime(Instant::now()), Trust::ANYBODY)
+        self.prepare(storage, sockets, Background::Caller, Clock::Runtime(Instant::now()), Trust::Anybody)
             .await
     }
 
@@ -86,7 +86,7 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
             log::info!(node = %id, ?dropped, "removed the remains of an interrupted write");
         }
         let file = opened.journal.disk_id_file();
-        let generation = trust.voter.map_or(0, |voter| voter.generation);
+        let generation = trust.voter().map_or(0, |voter| voter.generation);
         let known = identify(&file, id, generation, || opened.state == M::Durable::default())?;
         if let Some(refusal) = file.read_refusal()? {
             return Err(Error::refused(id, refusal));
@@ -115,8 +115,8 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
                 Driver::new(Core { machine, network, timers, out }, layer, opened.journal, background);
             let result = driver.run(inbox, received, alarms).await;
             match &result {
-                // The error's advice is for a replicated service. An election or a contract net has its own.
-                Err(Error::LostDisk { peer, .. }) if trust != Trust::ANYBODY => {
+                // The error's advice is for a replicated service. An election has its own.
+                Err(Error::LostDisk { peer, .. }) if trust != Trust::Anybody => {
                     log::error!(node = %id, "stopped: process {} knows this id with another folder", peer.get());
                 }
                 Err(error) => log::error!(node = %id, "stopped: {error}"),

@@ -5,6 +5,8 @@ mod application;
 #[cfg(feature = "election")]
 mod computers;
 mod conformance;
+#[cfg(feature = "jobs")]
+mod contractor_folders;
 #[cfg(feature = "election")]
 mod election;
 mod encoding;

@@ -69,7 +69,6 @@ SYSTEMS = {
     "beanstalkd-held": f"beanstalkd, {HELD} held",
     "bullmq": "BullMQ",
     "bullmq-held": f"BullMQ, {HELD} held",
-    "folders": "althing with folders",
 }
 
 
@@ -93,8 +92,8 @@ class Run(contextlib.ExitStack):
         self.case = case
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(dir=tools)))
         self.environment = os.environ | ({"LD_PRELOAD": str(tools / "slow_sync.so")} if case.has_slow_syncs else {})
-        self.ports = free_ports(2 + 2 * case.workers)
-        self.address, self.proxy, *self.spare = [f"127.0.0.1:{port}" for port in self.ports]
+        self.ports = free_ports(2)
+        self.address, self.proxy = [f"127.0.0.1:{port}" for port in self.ports]
 
     def start(self, *command: object) -> subprocess.Popen[bytes]:
         with (self.folder / "log").open("ab") as log:
@@ -149,19 +148,15 @@ class Run(contextlib.ExitStack):
 
     def work(self, system: str, jobs: int, seconds: float) -> subprocess.Popen[bytes]:
         case = self.case
-        pairs = list(zip(self.spare[::2], self.spare[1::2], strict=True)) if system == "folders" else []
         if case.delay_millis:
-            routes = [f"{self.proxy}={self.address}", *(f"{outer}={inner}" for inner, outer in pairs)]
-            self.read(self.start(self.program, "proxy", case.delay_millis, *routes))
+            self.read(self.start(self.program, "proxy", case.delay_millis, self.proxy, self.address))
         team = (self.proxy if case.delay_millis else self.address, jobs, seconds, case.workers, case.workload)
         held = ("--capacity", HELD if system.endswith("-held") else 1)
         if system.startswith("bullmq"):
             return self.start("node", HERE / "bullmq/bench.js", "workers", *team, *held)
         if system.startswith("beanstalkd"):
             return self.start(self.program, "beanstalkd-workers", *team, *held)
-        routes = [f"{inner}={outer if case.delay_millis else inner}" for inner, outer in pairs]
-        journals = ("--folder", self.folder, "--routes", *routes) if pairs else ()
-        return self.start(self.program, "contractors", *team, "--capacity", case.capacity, *journals)
+        return self.start(self.program, "contractors", *team, "--capacity", case.capacity)
 
     def drain(self, system: str, jobs: int, seconds: float) -> Sample:
         producer = self.submit(system, jobs, seconds)

@@ -88,19 +88,11 @@ async fn count_results(manager: &Manager<u64, u64>, jobs: u64) -> Result<u64> {
     (0..PIPELINE).map(count).collect::<JoinSet<_>>().join_all().await.into_iter().sum()
 }
 
-pub(crate) fn contract(team: &Team, folder: Option<&Path>, routes: &[(String, String)]) -> Result<()> {
+pub(crate) fn contract(team: &Team) -> Result<()> {
     let tally = Tally::default();
     let mut threads = Vec::new();
     for worker in 0..team.workers {
-        let contractor = match (folder, routes.get(usize::from(worker))) {
-            (Some(folder), Some((listen, address))) => {
-                let mut setup = Setup::new(GROUP, worker + 1, folder.join(worker.to_string()));
-                setup.listen = Some(listen.parse()?);
-                Contractor::new(setup, &team.run.address).address(address)
-            }
-            _ => Contractor::join(GROUP, &team.run.address),
-        };
-        let contractor = contractor.capacity(team.capacity);
+        let contractor = Contractor::join(GROUP, &team.run.address).capacity(team.capacity);
         let workload = team.workload;
         let tally = tally.clone();
         threads.push(thread::spawn(move || serve(contractor, worker, workload, &tally)));

@@ -25,27 +25,13 @@ enum Command {
         stream: Option<u64>,
     },
     /// Runs contractors, each on a thread of its own.
-    Contractors {
-        #[command(flatten)]
-        team: Team,
-        /// Give each one a journal in this folder
-        #[arg(long)]
-        folder: Option<PathBuf>,
-        /// With journals: for each, where it listens and where the manager reaches it
-        #[arg(long, num_args = 1.., value_parser = route)]
-        routes: Vec<(String, String)>,
-    },
+    Contractors(Team),
     /// Submits jobs to beanstalkd. For each line of input, it then prints how many were deleted.
     BeanstalkdProducer(Run),
     /// Runs workers for beanstalkd, each on a thread of its own.
     BeanstalkdWorkers(Team),
     /// Forwards connections with a delay in each direction.
-    Proxy {
-        millis: u64,
-        /// Where to listen, and where to connect
-        #[arg(value_parser = route)]
-        routes: Vec<(String, String)>,
-    },
+    Proxy { millis: u64, listen: String, target: String },
 }
 
 /// A run ends with its last job or its last second.
@@ -73,10 +59,12 @@ struct Team {
 fn main() -> Result<()> {
     match Command::parse() {
         Command::Manager { folder, run, stream } => althing::manage(&folder, run, stream),
-        Command::Contractors { team, folder, routes } => althing::contract(&team, folder.as_deref(), &routes),
+        Command::Contractors(team) => althing::contract(&team),
         Command::BeanstalkdProducer(run) => beanstalkd::produce(&run),
         Command::BeanstalkdWorkers(team) => beanstalkd::work(&team),
-        Command::Proxy { millis, routes } => proxy::run(Duration::from_millis(millis), routes),
+        Command::Proxy { millis, listen, target } => {
+            proxy::run(Duration::from_millis(millis), &listen, &target)
+        }
     }
 }
 
@@ -84,10 +72,6 @@ impl Run {
     fn duration(&self) -> Duration {
         Duration::from_secs_f64(self.seconds)
     }
-}
-
-fn route(text: &str) -> Result<(String, String), &'static str> {
-    text.split_once('=').map(|(from, to)| (from.into(), to.into())).ok_or("expected ADDRESS=ADDRESS")
 }
 
 fn report(jobs: u64, time: Duration) {

@@ -10,20 +10,15 @@ use anyhow::Result;
 
 use crate::report;
 
-pub(crate) fn run(delay: Duration, routes: Vec<(String, String)>) -> Result<()> {
-    for (from, to) in routes {
-        let listener = TcpListener::bind(from)?;
-        thread::spawn(move || {
-            for near in listener.incoming().flatten() {
-                // If the target is not up yet, the client sees its connection end, and tries again.
-                let _ = connect(near, &to, delay);
-            }
-        });
-    }
+pub(crate) fn run(delay: Duration, listen: &str, target: &str) -> Result<()> {
+    let listener = TcpListener::bind(listen)?;
     report(0, Duration::ZERO);
-    loop {
-        thread::park();
+
+    for near in listener.incoming().flatten() {
+        // If the target is not up yet, the client sees its connection end, and tries again.
+        let _ = connect(near, target, delay);
     }
+    Ok(())
 }
 
 fn connect(near: TcpStream, target: &str, delay: Duration) -> Result<()> {

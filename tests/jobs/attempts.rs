@@ -181,6 +181,7 @@ fn the_result_of_a_removed_job_is_not_that_of_its_successor() {
     let mut queue = Queue::running(Timing::default(), None);
     queue.manager.ask(ManagerInput::Remove(KEY.into()));
     queue.manager.ask(ManagerInput::Submit(KEY.into(), "another task".into()));
+    assert_eq!(queue.state(), Some(JobState::Waiting));
 
     queue.report(1, done(false));
     assert_eq!(queue.state(), Some(JobState::Waiting));
@@ -230,6 +231,56 @@ fn a_lost_attempt_is_counted_only_for_a_job_with_a_limit() {
         let is_retried = matches!(queue.manager.told()[..], [ManagerOutput::Retried { attempt: FIRST, .. }]);
         assert_eq!(is_retried, state == JobState::Waiting);
     }
+}
+
+#[test]
+fn an_attempt_is_lost_only_once_wherever_a_crash_interrupts_its_end() {
+    let grace = Timer::Grace(FIRST, Timing::default());
+    let mut queue = Queue::running(Timing::default(), Some(2));
+    queue.report(1, Report::Failed);
+    let before = queue.disk();
+    queue.manager.expire(grace);
+    let writes = queue.manager.written();
+
+    for durable in 0..=writes.len() {
+        let mut queue = Queue::restart(Timing::default(), with_writes(before.clone(), &writes[..durable]));
+        queue.manager.expire(grace);
+        assert_eq!(queue.attempts(), 0);
+        assert_eq!(queue.state(), Some(JobState::Waiting));
+    }
+}
+
+#[test]
+fn a_contractor_that_joins_again_has_no_room_while_its_award_is_in_force() {
+    let mut queue = Queue::restart(Timing::default(), Queue::running(Timing::default(), None).disk());
+    queue.manager.ask(ManagerInput::Submit("second".into(), "another task".into()));
+    queue.join(1);
+    assert_eq!(queue.orders(1), []);
+
+    queue.report(1, done(false));
+    assert_eq!(queue.orders(1), [Order::Ack(FIRST), Order::Offer(2, "another task".into())]);
+}
+
+#[test]
+fn a_gap_between_batches_ends_the_link_and_keeps_the_award() {
+    let mut queue = Queue::running(Timing::default(), None);
+    let (link, position) = queue.links[&1];
+    queue.links.insert(1, (link, position + 1));
+
+    queue.report(1, done(false));
+    assert_eq!(queue.manager.sent_to(1), [Message::Session(session::Message::Reset { link })]);
+    assert!(matches!(queue.state(), Some(JobState::Running { attempt: FIRST, .. })));
+}
+
+#[test]
+fn a_further_offer_does_not_extend_the_time_for_an_earlier_one() {
+    let bids = Timer::Session(session::Timer::Bids(node(1)), Timing::default());
+    let mut queue = Queue::offering(Timing::default(), None);
+    assert!(queue.manager.armed(bids));
+
+    queue.manager.ask(ManagerInput::Submit("second".into(), "another task".into()));
+    assert_eq!(queue.orders(1), [Order::Offer(2, "another task".into())]);
+    assert!(!queue.manager.armed(bids));
 }
 
 /// A manager of 0.11.0 has stored that a contractor with a folder has declined its award, and has then crashed.

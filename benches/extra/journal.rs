@@ -78,7 +78,7 @@ impl Store for Redb {
         let transaction = self.0.begin_write().expect("the disk works");
         let mut table = transaction.open_table(TABLE).expect("the disk works");
         for key in 0..writes {
-            let bytes = postcard::to_stdvec(&Write::new(key)).expect("writes can be encoded");
+            let bytes = postcard::to_vec(&Write::new(key)).expect("writes can be encoded");
             table.insert(self.1, &*bytes).expect("the disk works");
             self.1 += 1;
         }

@@ -69,7 +69,7 @@ fn measure(jobs: usize) -> Measurement {
     let snapshot = bench.snapshot.take().expect("the latecomer needs a snapshot");
 
     let began = thread_time();
-    let bytes = postcard::to_stdvec(&snapshot).expect("it can be encoded");
+    let bytes = postcard::to_vec(&snapshot).expect("it can be encoded");
     black_box(postcard::from_bytes::<Message<JobManager>>(&bytes).expect("it can be decoded"));
     let coding = thread_time() - began;
 

@@ -127,7 +127,7 @@ fn promises_of_version_2_have_their_floor() {
     let disk: Promises = open(include_str!("data/promises-2.json"));
     assert_eq!(disk, expected);
     assert_eq!(postcard::from_bytes(&[&postcard[..], &[7]].concat()), Ok((expected, 7_u8)));
-    assert_eq!(postcard::to_stdvec(&disk).expect("it can be encoded"), postcard);
+    assert_eq!(postcard::to_vec(&disk).expect("it can be encoded"), postcard);
 
     let mut worker = worker(disk);
     worker.hear(BOSS, Message::Announce { task: id(1), round: Round::new(1), offer: offer(RESERVE) });
@@ -141,6 +141,6 @@ fn every_floor_reads_back_with_and_without_promises_above_it() {
         disk.apply(&Write::Floor(id(floor)));
 
         assert_eq!(open::<Promises>(&serde_json::to_string(&disk).expect("it can be encoded")), disk);
-        assert_eq!(postcard::from_bytes(&postcard::to_stdvec(&disk).expect("it can be encoded")), Ok(disk));
+        assert_eq!(postcard::from_bytes(&postcard::to_vec(&disk).expect("it can be encoded")), Ok(disk));
     }
 }

@@ -24,7 +24,7 @@ fn restore(backup: &State, first_token: u64) -> Server {
     let (state, mut received) = (backup.clone().restored(flags().policy(), first_token), State::default());
     assert_eq!(state.version(), 2);
     assert_reversible(&state);
-    let ledger = postcard::to_stdvec(state.list().ledger()).expect("it can be encoded");
+    let ledger = postcard::to_vec(state.list().ledger()).expect("it can be encoded");
     postcard::from_bytes::<Ledger>(&ledger).expect("the ledger is consistent");
     std::iter::successors(state.part_after(None), |part| state.part_after(Some(part)))
         .for_each(|part| received.add_part(part));

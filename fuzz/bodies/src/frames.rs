@@ -47,7 +47,7 @@ pub fn frames_read(bytes: &[u8]) {
         // Plain `postcard` does not fill in the last fields if an older peer has left them out.
         match postcard::take_from_bytes::<Message>(content) {
             Ok((plain, rest)) => assert!(plain == *message && (is_newer || rest.is_empty()), "{message:?}"),
-            Err(error) => assert_eq!(error, postcard::Error::DeserializeUnexpectedEnd, "{message:?}"),
+            Err(error) => assert_eq!(error, postcard::DecodeError::Pop(postcard::UnexpectedEnd).into()),
         }
         let mut frame = write(message).unwrap_or_else(|error| panic!("{message:?}: {error}"));
         assert_eq!(read(&mut frame, false), Ok(vec![message.clone()]));

@@ -1,9 +1,11 @@
 use std::cell::RefCell;
+use std::convert::Infallible;
 use std::io::ErrorKind;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
 use althing::Durable;
+use postcard::SerializerError;
 use postcard::ser_flavors::Flavor;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -104,13 +106,12 @@ pub(super) fn write_file<D: Serialize, S: Storage>(
     reads_back: &ReadsBack<D>,
     schema_file: &Mutex<SchemaFile<S::File>>,
 ) -> Result<u64, Error> {
-    let mut parts = Parts { output: Output::create(storage, head, 0)?, frame: Frame::new(), error: None };
+    let mut parts = Parts { output: Output::create(storage, head, 0)?, frame: Frame::new() };
     let start = parts.output.next().offset as usize;
-    let encoded = postcard::serialize_with_flavor(state, &mut parts);
-    if let Some(error) = parts.error {
-        return Err(error);
-    }
-    encoded.map_err(Error::Encode)?;
+    postcard::serialize_with_flavor(state, &mut parts).map_err(|error| match error {
+        SerializerError::PushError(error) => *error,
+        error => Error::encode(error),
+    })?;
     parts.end()?;
     let ReadsBack { is_equal, all_parts_pass } = reads_back;
     let schema = RefCell::new(Schema::default());
@@ -120,7 +121,7 @@ pub(super) fn write_file<D: Serialize, S: Storage>(
         join_parts(&storage.describe(&head.name), &mut bytes, start, head.salt)?;
         is_equal(&bytes, state)
     } else {
-        all_parts_pass(state, &|part| postcard::to_stdvec(part).is_ok_and(|bytes| is_equal(&bytes, part)))
+        all_parts_pass(state, &|part| postcard::to_vec(part).is_ok_and(|bytes| is_equal(&bytes, part)))
     };
     if !is_reversible {
         return Err(Error::NotReversible);
@@ -133,8 +134,6 @@ pub(super) fn write_file<D: Serialize, S: Storage>(
 struct Parts<F> {
     output: Output<F>,
     frame: Frame,
-    /// The error that ended the encoding, because `postcard` does not pass it on.
-    error: Option<Error>,
 }
 
 impl<F: StoredFile> Parts<F> {
@@ -143,34 +142,36 @@ impl<F: StoredFile> Parts<F> {
     }
 
     /// Writes the part if it is full.
-    fn make_room(&mut self) -> postcard::Result<()> {
+    fn make_room(&mut self) -> Result<(), Box<Error>> {
         if self.frame.len() >= PART {
-            self.output.append(&mut self.frame, 0, 0).map_err(|error| {
-                self.error = Some(error);
-                postcard::Error::SerializeBufferFull
-            })?;
+            self.output.append(&mut self.frame, 0, 0)?;
             self.frame.truncate(0);
         }
         Ok(())
     }
 }
 
-impl<F: StoredFile> Flavor for &mut Parts<F> {
+impl<F: StoredFile> Flavor for Parts<F> {
     type Output = ();
+    // Each field of the state returns a result, so the error must be small.
+    type PushError = Box<Error>;
+    type FinalizeError = Infallible;
 
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
-        bytes.chunks(PART).try_for_each(|bytes| {
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Box<Error>> {
+        for chunk in bytes.chunks(PART) {
             self.make_room()?;
-            (&mut self.frame).try_extend(bytes)
-        })
+            let Ok(()) = self.frame.try_extend(chunk);
+        }
+        Ok(())
     }
 
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), Box<Error>> {
         self.make_room()?;
-        (&mut self.frame).try_push(byte)
+        let Ok(()) = self.frame.try_push(byte);
+        Ok(())
     }
 
-    fn finalize(self) -> postcard::Result<()> {
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }

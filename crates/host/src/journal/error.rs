@@ -1,5 +1,6 @@
 use std::io;
 
+use crate::EncodingError;
 use crate::round_trip::LIKELY_CAUSE;
 use crate::schema::Unreadable;
 
@@ -86,7 +87,7 @@ pub enum Error {
         /// Where the content begins.
         offset: u64,
         /// What the decoder says.
-        source: postcard::Error,
+        source: EncodingError,
     },
     /// The stored types have changed, but the data's version has not, so this program would misread the file.
     #[error(
@@ -109,7 +110,7 @@ pub enum Error {
     },
     /// The value cannot be encoded, so nothing of it was stored.
     #[error("the value cannot be stored: {0}. {LIKELY_CAUSE}")]
-    Encode(postcard::Error),
+    Encode(EncodingError),
     /// The value would be read back as another one. Its type may use an attribute of serde that `postcard` does not
     /// support, such as `skip_serializing_if`. Nothing was removed for it.
     #[error("the value would not be the same when it is read back. {LIKELY_CAUSE}")]
@@ -126,6 +127,10 @@ pub enum Error {
 }
 
 impl Error {
+    pub(super) fn encode<Push, Finalize>(error: postcard::SerializerError<Push, Finalize>) -> Self {
+        Self::Encode(EncodingError::of_encoder(error))
+    }
+
     pub(super) fn unreadable(file: &str, offset: usize, cause: Unreadable) -> Self {
         let file = file.to_string();
         match cause {

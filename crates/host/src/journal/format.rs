@@ -11,6 +11,7 @@
 //! The contents are encoded by `postcard`, and decoded only if their checksum is right: `postcard` does not limit how deeply
 //! values are nested.
 
+use std::convert::Infallible;
 use std::hash::{BuildHasher, RandomState};
 use std::ops::Range;
 
@@ -18,6 +19,7 @@ use postcard::ser_flavors::Flavor;
 use serde::{Deserialize, Serialize};
 use twox_hash::XxHash3_64;
 
+use crate::EncodingError;
 use crate::journal::error::Error;
 
 /// The version of the format that this program reads and writes.
@@ -52,7 +54,7 @@ impl Head {
     }
 
     pub(super) fn encode(&self) -> Result<Vec<u8>, Error> {
-        let rest = postcard::to_stdvec(self).map_err(Error::Encode)?;
+        let rest = postcard::to_vec(self).map_err(Error::encode)?;
         let length = u32::try_from(rest.len()).map_err(|_| Error::TooLarge)?;
         let mut bytes = [&MAGIC[..], &self.version.to_le_bytes(), &length.to_le_bytes()].concat();
         bytes.extend(checksum(0, &bytes).to_le_bytes());
@@ -88,9 +90,10 @@ impl Head {
         if checksum(0, rest) != u64_at(sum, 0) {
             return Err(damaged("the checksum of the head is wrong"));
         }
-        let head: Self = postcard::from_bytes(rest).map_err(|source| {
-            let (file, offset) = (file.to_string(), HEAD as u64);
-            Error::Unreadable { file, offset, source }
+        let head: Self = postcard::from_bytes(rest).map_err(|error| Error::Unreadable {
+            file: file.to_string(),
+            offset: HEAD as u64,
+            source: EncodingError::of_decoder(error),
         })?;
         if head.name != name {
             return Err(damaged("the file was renamed"));
@@ -136,20 +139,22 @@ impl Frame {
 }
 
 /// `postcard` writes values into it.
-impl Flavor for &mut Frame {
+impl Flavor for Frame {
     type Output = ();
+    type PushError = Infallible;
+    type FinalizeError = Infallible;
 
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Infallible> {
         self.bytes.extend_from_slice(bytes);
         Ok(())
     }
 
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), Infallible> {
         self.bytes.push(byte);
         Ok(())
     }
 
-    fn finalize(self) -> postcard::Result<()> {
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }

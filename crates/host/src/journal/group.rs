@@ -68,7 +68,7 @@ impl<W: Value + Serialize + DeserializeOwned> Group<W> {
     }
 
     fn try_push(&mut self, write: &W, before: usize) -> Result<(), Error> {
-        postcard::serialize_with_flavor(write, &mut self.frame).map_err(Error::Encode)?;
+        postcard::serialize_with_flavor(write, &mut self.frame).map_err(Error::encode)?;
         if self.writes == u32::MAX || u32::try_from(self.frame.len()).is_err() {
             return Err(Error::TooLarge);
         }
@@ -81,7 +81,7 @@ impl<W: Value + Serialize + DeserializeOwned> Group<W> {
 
 /// Checks that a state would read back from the journal, and returns its types.
 pub(crate) fn check_state<T: Serialize + DeserializeOwned + PartialEq>(state: &T) -> Result<Schema, Error> {
-    let bytes = postcard::to_stdvec(state).map_err(Error::Encode)?;
+    let bytes = postcard::to_vec(state).map_err(Error::encode)?;
     let mut schema = Schema::default();
     if schema.reads_back(Root::State, &bytes, state) { Ok(schema) } else { Err(Error::NotReversible) }
 }

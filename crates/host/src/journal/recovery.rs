@@ -3,6 +3,7 @@
 use althing::machine::Durable;
 use serde::de::DeserializeOwned;
 
+use crate::EncodingError;
 use crate::journal::Dropped;
 use crate::journal::error::Error;
 use crate::journal::files::{self, Files};
@@ -13,7 +14,7 @@ use crate::journal::schema_file;
 use crate::journal::storage::{Storage, StoredFile};
 use crate::schema::{Decoder, Schema, Unreadable};
 
-const TRAILING_BYTES: Unreadable = Unreadable::Invalid(postcard::Error::DeserializeBadEncoding);
+const TRAILING_BYTES: Unreadable = Unreadable::Invalid(EncodingError::TRAILING_BYTES);
 
 /// What was found in a folder.
 pub(super) struct Recovered<D, F> {

@@ -5,6 +5,7 @@
 
 use std::io::ErrorKind;
 
+use crate::EncodingError;
 use crate::journal::error::Error;
 use crate::journal::files::SCHEMA;
 use crate::journal::format::{Frame, Frames, Head, Tail};
@@ -34,6 +35,7 @@ pub(super) fn read(storage: &impl Storage) -> Result<Option<(u32, Schema)>, Erro
         // A power cut has damaged the last frame only if its data was never written.
         (Some(last), Tail::Empty | Tail::LastFrame { .. }) => postcard::from_bytes(&bytes[last.content])
             .map(Some)
+            .map_err(EncodingError::of_decoder)
             .map_err(|source| Error::Unreadable { file, offset: last.offset as u64, source }),
         (None, _) | (_, Tail::MoreFrames) => {
             let problem = "the description of the types is not as it was written";
@@ -65,7 +67,7 @@ impl<F: StoredFile> SchemaFile<F> {
 
     fn append(&mut self) -> Result<(), Error> {
         let mut frame = Frame::new();
-        postcard::serialize_with_flavor(&(self.version, &self.schema), &mut frame).map_err(Error::Encode)?;
+        postcard::serialize_with_flavor(&(self.version, &self.schema), &mut frame).map_err(Error::encode)?;
         self.output.append(&mut frame, 1, 0)
     }
 }

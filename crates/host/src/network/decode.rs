@@ -8,12 +8,15 @@
 //! An older one ignores them, and if they are missing, `#[serde(default)]` fills them in.
 
 use std::cell::Cell;
+use std::convert::Infallible;
 use std::fmt;
 
+use postcard::UnexpectedEnd;
 use postcard::de_flavors::Flavor;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Visitor};
 
 use super::MAX_MESSAGE;
+use crate::EncodingError;
 
 /// How deeply values may be nested. `serde_json` has the same limit.
 const DEPTH: u8 = 128;
@@ -34,7 +37,7 @@ pub(super) enum Undecodable {
     #[error("{0} bytes follow its end")]
     Trailing(usize),
     #[error("it has another type: {0}")]
-    Type(postcard::Error),
+    Type(EncodingError),
 }
 
 /// Decodes a value that takes up all the bytes.
@@ -56,7 +59,9 @@ fn decode_within<T: DeserializeOwned>(bytes: &[u8], memory: usize) -> Result<(T,
     let mut decoder = postcard::Deserializer::from_flavor(Rest(&budget.rest));
     let decoded =
         T::deserialize(Guarded { inner: &mut decoder, budget: &budget, depth: DEPTH, is_struct: false });
-    let value = decoded.map_err(|error| budget.exceeded.take().unwrap_or(Undecodable::Type(error)))?;
+    let value = decoded.map_err(|error| {
+        budget.exceeded.take().unwrap_or(Undecodable::Type(EncodingError::of_decoder(error)))
+    })?;
     Ok((value, budget.rest.get().len()))
 }
 
@@ -74,10 +79,11 @@ struct Rest<'a>(&'a Cell<&'a [u8]>);
 
 impl<'a> Flavor<'a> for Rest<'a> {
     type Remainder = ();
-    type Source = &'a [u8];
+    type PopError = UnexpectedEnd;
+    type FinalizeError = Infallible;
 
-    fn pop(&mut self) -> postcard::Result<u8> {
-        let (first, rest) = self.0.get().split_first().ok_or(postcard::Error::DeserializeUnexpectedEnd)?;
+    fn pop(&mut self) -> Result<u8, UnexpectedEnd> {
+        let (first, rest) = self.0.get().split_first().ok_or(UnexpectedEnd)?;
         self.0.set(rest);
         Ok(*first)
     }
@@ -86,14 +92,14 @@ impl<'a> Flavor<'a> for Rest<'a> {
         Some(self.0.get().len())
     }
 
-    fn try_take_n(&mut self, count: usize) -> postcard::Result<&'a [u8]> {
+    fn try_take_n(&mut self, count: usize) -> Result<&'a [u8], UnexpectedEnd> {
         let split = self.0.get().split_at_checked(count);
-        let (taken, rest) = split.ok_or(postcard::Error::DeserializeUnexpectedEnd)?;
+        let (taken, rest) = split.ok_or(UnexpectedEnd)?;
         self.0.set(rest);
         Ok(taken)
     }
 
-    fn finalize(self) -> postcard::Result<()> {
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }
@@ -358,16 +364,16 @@ mod tests {
     #[test]
     fn values_of_every_shape_come_back() {
         let tree = Tree::Many(around(Tree::Many(around(Tree::Maybe(None)).to_vec())).to_vec());
-        assert_eq!(decode(&postcard::to_stdvec(&tree).unwrap()), Ok(tree));
+        assert_eq!(decode(&postcard::to_vec(&tree).unwrap()), Ok(tree));
         let numbers = (1_u8, -2_i64, u128::MAX, 0.5, 'ö', (), [true; 3], "text".to_string());
-        assert_eq!(decode(&postcard::to_stdvec(&numbers).unwrap()), Ok(numbers));
+        assert_eq!(decode(&postcard::to_vec(&numbers).unwrap()), Ok(numbers));
     }
 
     /// Every way to nest leads to the limit, and none to an overflow of the stack.
     #[test]
     fn deep_nesting_is_refused_whatever_it_consists_of() {
         for kind in 0..6 {
-            let bytes = postcard::to_stdvec(&around(Tree::Leaf)[kind]).unwrap();
+            let bytes = postcard::to_vec(&around(Tree::Leaf)[kind]).unwrap();
             let (last, start) = bytes.split_last().unwrap();
             // A pair continues before its second half.
             let start = if kind == 2 { &start[..1] } else { start };
@@ -379,7 +385,7 @@ mod tests {
 
     #[test]
     fn a_list_of_a_trillion_units_is_refused() {
-        let length = postcard::to_stdvec(&(1_u64 << 40)).unwrap();
+        let length = postcard::to_vec(&(1_u64 << 40)).unwrap();
         let memory = sized(MEMORY >> 12, MEMORY);
         assert_eq!(decode_within::<Vec<()>>(&length, memory), Err(Undecodable::TooLong));
         assert_eq!(decode_within::<Vec<[u64; 0]>>(&length, memory), Err(Undecodable::TooLong));
@@ -391,14 +397,14 @@ mod tests {
     #[test]
     fn the_memory_is_enough_for_a_message_full_of_pairs() {
         let pairs = vec![(1_u64, 2_u64); (MAX_MESSAGE >> 12) / 2 - 10];
-        let bytes = postcard::to_stdvec(&pairs).unwrap();
+        let bytes = postcard::to_vec(&pairs).unwrap();
         assert_eq!(decode_within(&bytes, MEMORY >> 12), Ok((pairs, 0)));
     }
 
     /// A byte on the wire can be a kilobyte in memory.
     #[test]
     fn lists_that_swell_in_memory_are_refused() {
-        let mut bytes = postcard::to_stdvec(&(1_u32 << 20)).unwrap();
+        let mut bytes = postcard::to_vec(&(1_u32 << 20)).unwrap();
         bytes.resize(bytes.len() + (1 << 20), 0);
         assert_eq!(decode::<Vec<Option<[u64; 32]>>>(&bytes), Err(Undecodable::TooLong));
     }
@@ -419,9 +425,9 @@ mod tests {
                 names: Vec<String>,
             },
         }
-        let old = postcard::to_stdvec(&Old::Count { by: 5 }).unwrap();
+        let old = postcard::to_vec(&Old::Count { by: 5 }).unwrap();
         assert_eq!(decode(&old), Ok(New::Count { by: 5, times: 0, names: vec![] }));
-        let new = postcard::to_stdvec(&New::Count { by: 5, times: 300, names: vec!["a".into()] }).unwrap();
+        let new = postcard::to_vec(&New::Count { by: 5, times: 300, names: vec!["a".into()] }).unwrap();
         assert_eq!(decode_begin(&new), Ok((Old::Count { by: 5 }, new.len() - old.len())));
         // Only complete fields may be missing, and only at the end.
         for end in [1, 3, new.len() - 1] {

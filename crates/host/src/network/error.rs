@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use althing::NodeId;
 
+use crate::EncodingError;
 use crate::round_trip::LIKELY_CAUSE;
 
 /// Why a network cannot start.
@@ -58,7 +59,7 @@ pub enum SendError {
     TooLarge,
     /// `postcard` cannot encode the message.
     #[error("the message cannot be encoded: {0}. {LIKELY_CAUSE}")]
-    Encode(postcard::Error),
+    Encode(EncodingError),
     /// The receiver would refuse the message, or read another one. It may be nested too deeply, or its type may use an
     /// attribute of serde that `postcard` does not support, such as `skip_serializing_if`.
     #[error("the receiver could not read the message. {LIKELY_CAUSE}")]

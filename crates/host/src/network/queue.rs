@@ -1,15 +1,18 @@
 //! What waits to be sent to a peer.
 
+use std::convert::Infallible;
 use std::sync::{Mutex, MutexGuard};
 
 use althing::machine::Value;
 use postcard::ser_flavors::Flavor;
+use postcard::{BufferFull, SerializerError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::Notify;
 
 use super::decode::decode;
 use super::{HEAD, MAX_MESSAGE, MAX_WAITING, MAX_WAITING_BYTES, SendError};
+use crate::EncodingError;
 
 /// Buffers that have grown larger are not kept.
 const KEPT: usize = 1 << 20;
@@ -49,8 +52,8 @@ impl Queue {
         waiting.bytes.extend([0; HEAD]);
         let room = Room { end: start + HEAD + MAX_MESSAGE, bytes: &mut waiting.bytes };
         postcard::serialize_with_flavor(message, room).map_err(|error| match error {
-            postcard::Error::SerializeBufferFull => SendError::TooLarge,
-            error => SendError::Encode(error),
+            SerializerError::PushError(BufferFull) => SendError::TooLarge,
+            error => SendError::Encode(EncodingError::of_encoder(error)),
         })?;
         let content = &waiting.bytes[start + HEAD..];
         if reads_back && decode::<T>(content).ok().as_ref() != Some(message) {
@@ -130,20 +133,22 @@ struct Room<'a> {
 
 impl Flavor for Room<'_> {
     type Output = ();
+    type PushError = BufferFull;
+    type FinalizeError = Infallible;
 
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), BufferFull> {
         if bytes.len() > self.end - self.bytes.len() {
-            return Err(postcard::Error::SerializeBufferFull);
+            return Err(BufferFull);
         }
         self.bytes.extend_from_slice(bytes);
         Ok(())
     }
 
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), BufferFull> {
         self.try_extend(&[byte])
     }
 
-    fn finalize(self) -> postcard::Result<()> {
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }

@@ -103,7 +103,7 @@ impl<D: Durable + Portable> Backup<D> {
     /// The next part, or the end.
     fn next_piece(&mut self, state: &D) -> io::Result<Vec<u8>> {
         self.part = state.part_after(self.part.as_ref());
-        let content = self.part.as_ref().map(postcard::to_stdvec).transpose().map_err(io::Error::other)?;
+        let content = self.part.as_ref().map(postcard::to_vec).transpose().map_err(io::Error::other)?;
         let length = content.as_ref().map_or(0, |content| LENGTH_BYTES + content.len() as u64);
 
         let content = content.unwrap_or_default();

@@ -12,6 +12,8 @@ use std::borrow::Cow;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::EncodingError;
+
 /// The types that have occurred in some data, and which of them has occurred inside which.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
@@ -104,7 +106,7 @@ pub(crate) struct Decoder {
 pub(crate) enum Unreadable {
     /// The text names the type, and how it has changed.
     Changed(String),
-    Invalid(postcard::Error),
+    Invalid(EncodingError),
 }
 
 impl Default for Schema {

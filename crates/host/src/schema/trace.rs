@@ -10,18 +10,19 @@ use serde::de::{
 };
 
 use super::{Place, Root, Schema, Shape, TypeIndex};
+use crate::EncodingError;
 
 /// Decodes the first value, and returns the bytes after it too.
 pub(super) fn decode<'a, T: DeserializeOwned>(
     schema: &mut Schema,
     root: Root,
     bytes: &'a [u8],
-) -> postcard::Result<(T, &'a [u8])> {
+) -> Result<(T, &'a [u8]), EncodingError> {
     let place = Place { owner: Schema::ROOTS, member: root as usize };
     let mut decoder = postcard::Deserializer::from_bytes(bytes);
     let seed = Traced { inner: PhantomData::<T>, schema, place, values: Values::TupleFields };
-    let value = seed.deserialize(&mut decoder)?;
-    Ok((value, decoder.finalize()?))
+    let value = seed.deserialize(&mut decoder).map_err(EncodingError::of_decoder)?;
+    Ok((value, decoder.finalize().map_err(EncodingError::of_decoder)?))
 }
 
 /// Any of the objects that serde passes around while it decodes a value. It wraps those that it hands on.

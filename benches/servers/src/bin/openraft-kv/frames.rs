@@ -59,7 +59,7 @@ impl Writer {
     pub(crate) fn add<T: Serialize>(&mut self, value: &T) -> io::Result<()> {
         let start = self.bytes.len();
         self.bytes.extend([0; HEAD]);
-        self.bytes = postcard::to_extend(value, std::mem::take(&mut self.bytes)).map_err(io::Error::other)?;
+        postcard::serialize_with_flavor(value, &mut self.bytes).map_err(io::Error::other)?;
         let length = u32::try_from(self.bytes.len() - start - HEAD).map_err(io::Error::other)?;
         self.bytes[start..start + HEAD].copy_from_slice(&length.to_le_bytes());
         Ok(())

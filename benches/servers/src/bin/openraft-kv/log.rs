@@ -92,8 +92,7 @@ impl Log {
         let mut memory = lock(&self.0.memory);
         let mut unwritten = lock(&self.0.unwritten);
         for record in records {
-            let group = std::mem::take(&mut unwritten.group);
-            unwritten.group = postcard::to_extend(&record, group).map_err(io::Error::other)?;
+            postcard::serialize_with_flavor(&record, &mut unwritten.group).map_err(io::Error::other)?;
             memory.apply(record);
         }
         unwritten.callbacks.push(callback);

@@ -57,7 +57,7 @@ impl<T> Opaque<T> {
                 json.sort_all_objects();
                 json.to_string()
             }
-            Err(_) => format!("{:?}", postcard::to_stdvec(&value).expect("the value must be serialisable")),
+            Err(_) => format!("{:?}", postcard::to_vec(&value).expect("the value must be serialisable")),
         };
         let content = serde_value::to_value(&value).ok().map(|it| FixedState::default().hash_one(it));
         Self { content, ..Self::with_text(value, text) }
@@ -87,7 +87,7 @@ impl<T> Opaque<T> {
         T: Serialize + DeserializeOwned,
     {
         let value = &*self.value;
-        let encoded = |value: &T| postcard::to_stdvec(value).ok();
+        let encoded = |value: &T| postcard::to_vec(value).ok();
         // This keeps all of serde's data model, except for integers of 128 bits.
         let by_value = || serde_value::to_value(value).ok()?.deserialize_into().ok();
         // JSON can turn a `Some` into `None`, and round a float. The bytes are sorted, because a `HashMap` has no order.

@@ -90,7 +90,7 @@ impl Blocks {
 }
 
 pub(super) fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_stdvec(value).expect("numbers and lists can be encoded")
+    postcard::to_vec(value).expect("numbers and lists can be encoded")
 }
 
 /// Adds the name of the file to an error.

@@ -218,7 +218,7 @@ fn push_segment(segments: &mut Vec<u8>, kind: u8, bytes: &[u8]) {
 fn push_frame(lane: &mut Vec<u8>, message: &impl Portable) -> io::Result<()> {
     let start = lane.len();
     lane.extend([0; HEAD]);
-    postcard::to_io(message, &mut *lane).map_err(io::Error::other)?;
+    postcard::serialize_with_flavor(message, &mut *lane).map_err(io::Error::other)?;
     let length = u32::try_from(lane.len() - start - HEAD).map_err(io::Error::other)?;
     lane[start..start + HEAD].copy_from_slice(&length.to_le_bytes());
     Ok(())

@@ -16,21 +16,21 @@ enum Message {
     Named { name: String, below: Option<Box<Message>> },
 }
 
-/// Reads the bytes as frames from a peer. The first byte says how many arrive at once, and whether the peer is newer.
+/// Reads the bytes as frames from a peer. The first byte says how many arrive at once.
 ///
 /// # Panics
 /// If the result depends on how the bytes arrive, differs from that of a naive reader, or does not survive a round trip.
 pub fn frames_read(bytes: &[u8]) {
     let Some((first, stream)) = bytes.split_first() else { return };
-    let (piece, is_newer) = (usize::from(first / 2) + 1, first % 2 == 1);
+    let piece = usize::from(first / 2) + 1;
     let (mut buffer, mut messages) = (Vec::new(), Vec::<Message>::new());
     let ended = stream.chunks(piece).try_for_each(|piece| {
         buffer.extend(piece);
-        read(&mut buffer, is_newer).map(|more| messages.extend(more))
+        read(&mut buffer).map(|more| messages.extend(more))
     });
 
     let mut whole = stream.to_vec();
-    match (read::<Message>(&mut whole, is_newer), ended.clone()) {
+    match (read::<Message>(&mut whole), ended.clone()) {
         (Ok(at_once), Ok(())) => assert_eq!((&at_once, &whole), (&messages, &buffer)),
         // A broken connection may lose the messages that arrived together with the bad frame.
         (at_once, in_pieces) => assert_eq!(at_once.err(), in_pieces.err()),
@@ -44,13 +44,9 @@ pub fn frames_read(bytes: &[u8]) {
         (Err(_), None) => {}
     }
     for (message, content) in messages.iter().zip(contents) {
-        // Plain `postcard` does not fill in the last fields if an older peer has left them out.
-        match postcard::take_from_bytes::<Message>(content) {
-            Ok((plain, rest)) => assert!(plain == *message && (is_newer || rest.is_empty()), "{message:?}"),
-            Err(error) => assert_eq!(error, postcard::DecodeError::Pop(postcard::UnexpectedEnd).into()),
-        }
+        assert_eq!(postcard::from_bytes_exact(content).as_ref(), Ok(message));
         let mut frame = write(message).unwrap_or_else(|error| panic!("{message:?}: {error}"));
-        assert_eq!(read(&mut frame, false), Ok(vec![message.clone()]));
+        assert_eq!(read(&mut frame), Ok(vec![message.clone()]));
         assert!(frame.is_empty(), "a part of the frame is left");
     }
 }

@@ -3,16 +3,10 @@
 //! `postcard` has no limit on how deeply values are nested, or on how many empty values a list has. A message of 16 MB
 //! could overflow the stack, and one of six bytes could ask for 2^40 empty values. So [`Guarded`] wraps its decoder, and
 //! limits both.
-//!
-//! It also lets nodes of neighbouring versions understand each other. A newer one may add fields at the end of a message.
-//! An older one ignores them, and if they are missing, `#[serde(default)]` fills them in.
 
 use std::cell::Cell;
-use std::convert::Infallible;
 use std::fmt;
 
-use postcard::UnexpectedEnd;
-use postcard::de_flavors::Flavor;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Visitor};
 
 use super::MAX_MESSAGE;
@@ -42,88 +36,50 @@ pub(super) enum Undecodable {
 
 /// Decodes a value that takes up all the bytes.
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Undecodable> {
-    match decode_begin(bytes)? {
-        (value, 0) => Ok(value),
-        (_, rest) => Err(Undecodable::Trailing(rest)),
-    }
-}
-
-/// Decodes a value, and says how many bytes follow it.
-pub(super) fn decode_begin<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, usize), Undecodable> {
     decode_within(bytes, MEMORY)
 }
 
-/// Like [`decode_begin`], with any limit on the memory.
-fn decode_within<T: DeserializeOwned>(bytes: &[u8], memory: usize) -> Result<(T, usize), Undecodable> {
-    let budget = Budget { rest: Cell::new(bytes), memory: Cell::new(memory), exceeded: Cell::new(None) };
-    let mut decoder = postcard::Deserializer::from_flavor(Rest(&budget.rest));
-    let decoded =
-        T::deserialize(Guarded { inner: &mut decoder, budget: &budget, depth: DEPTH, is_struct: false });
-    let value = decoded.map_err(|error| {
-        budget.exceeded.take().unwrap_or(Undecodable::Type(EncodingError::of_decoder(error)))
-    })?;
-    Ok((value, budget.rest.get().len()))
+/// Like [`decode`], with any limit on the memory.
+fn decode_within<T: DeserializeOwned>(bytes: &[u8], memory: usize) -> Result<T, Undecodable> {
+    let budget = Budget { memory: Cell::new(memory), exceeded: Cell::new(None) };
+    let undecodable =
+        |error| budget.exceeded.take().unwrap_or_else(|| Undecodable::Type(EncodingError::of_decoder(error)));
+
+    let mut decoder = postcard::Deserializer::from_bytes(bytes);
+    let guarded = Guarded { inner: &mut decoder, budget: &budget, depth: DEPTH };
+    let value = T::deserialize(guarded).map_err(undecodable)?;
+
+    match decoder.finalize().map_err(undecodable)? {
+        [] => Ok(value),
+        rest => Err(Undecodable::Trailing(rest.len())),
+    }
 }
 
-struct Budget<'a> {
-    /// The bytes that were not decoded yet.
-    rest: Cell<&'a [u8]>,
+struct Budget {
     /// What is left of [`MEMORY`].
     memory: Cell<usize>,
     /// The limit that ended the decoding. `postcard`'s errors have no room for it.
     exceeded: Cell<Option<Undecodable>>,
 }
 
-/// Where `postcard` takes its bytes from.
-struct Rest<'a>(&'a Cell<&'a [u8]>);
-
-impl<'a> Flavor<'a> for Rest<'a> {
-    type Remainder = ();
-    type PopError = UnexpectedEnd;
-    type FinalizeError = Infallible;
-
-    fn pop(&mut self) -> Result<u8, UnexpectedEnd> {
-        let (first, rest) = self.0.get().split_first().ok_or(UnexpectedEnd)?;
-        self.0.set(rest);
-        Ok(*first)
-    }
-
-    fn size_hint(&self) -> Option<usize> {
-        Some(self.0.get().len())
-    }
-
-    fn try_take_n(&mut self, count: usize) -> Result<&'a [u8], UnexpectedEnd> {
-        let split = self.0.get().split_at_checked(count);
-        let (taken, rest) = split.ok_or(UnexpectedEnd)?;
-        self.0.set(rest);
-        Ok(taken)
-    }
-
-    fn finalize(self) -> Result<(), Infallible> {
-        Ok(())
-    }
-}
-
 /// A part of a decoder that passes everything on, and counts what it passes on.
 struct Guarded<'b, T> {
     inner: T,
-    budget: &'b Budget<'b>,
+    budget: &'b Budget,
     /// How many more levels may follow.
     depth: u8,
-    /// Whether these are the named fields of something. An older sender may not know the last ones.
-    is_struct: bool,
 }
 
 impl<'b, T> Guarded<'b, T> {
     /// Guards another part on the same level.
     fn with<U>(&self, inner: U) -> Guarded<'b, U> {
-        Guarded { inner, budget: self.budget, depth: self.depth, is_struct: self.is_struct }
+        Guarded { inner, budget: self.budget, depth: self.depth }
     }
 
     /// Guards what is one level deeper.
     fn enter<U, E: de::Error>(&self, inner: U) -> Result<Guarded<'b, U>, E> {
         match self.depth.checked_sub(1) {
-            Some(depth) => Ok(Guarded { inner, budget: self.budget, depth, is_struct: false }),
+            Some(depth) => Ok(Guarded { inner, budget: self.budget, depth }),
             None => Err(self.exceed(Undecodable::TooDeep)),
         }
     }
@@ -177,17 +133,8 @@ impl<'de, D: de::Deserializer<'de>> de::Deserializer<'de> for Guarded<'_, D> {
         deserialize_tuple(length: usize)
         deserialize_tuple_struct(name: &'static str, length: usize)
         deserialize_map()
+        deserialize_struct(name: &'static str, fields: &'static [&'static str])
         deserialize_enum(name: &'static str, variants: &'static [&'static str])
-    }
-
-    fn deserialize_struct<V: Visitor<'de>>(
-        self,
-        name: &'static str,
-        fields: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, D::Error> {
-        let visitor = Guarded { is_struct: true, ..self.enter(visitor)? };
-        self.inner.deserialize_struct(name, fields, visitor)
     }
 
     fn deserialize_unit_struct<V: Visitor<'de>>(
@@ -254,13 +201,8 @@ impl<'de, A: de::SeqAccess<'de>> de::SeqAccess<'de> for Guarded<'_, A> {
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, A::Error> {
         self.pay::<S::Value, _>()?;
-        let is_over = self.is_struct && self.budget.rest.get().is_empty();
         let seed = self.with(seed);
-        match self.inner.next_element_seed(seed) {
-            // Whoever asks for a field without a default complains.
-            Err(_) if is_over => Ok(None),
-            element => element,
-        }
+        self.inner.next_element_seed(seed)
     }
 
     fn size_hint(&self) -> Option<usize> {
@@ -294,7 +236,7 @@ impl<'de, 'b, A: de::EnumAccess<'de>> de::EnumAccess<'de> for Guarded<'b, A> {
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), A::Error> {
         let (value, content) = self.inner.variant_seed(seed)?;
-        Ok((value, Guarded { inner: content, budget: self.budget, depth: self.depth, is_struct: false }))
+        Ok((value, Guarded { inner: content, budget: self.budget, depth: self.depth }))
     }
 }
 
@@ -320,7 +262,7 @@ impl<'de, A: de::VariantAccess<'de>> de::VariantAccess<'de> for Guarded<'_, A> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, A::Error> {
-        let visitor = Guarded { is_struct: true, ..self.with(visitor) };
+        let visitor = self.with(visitor);
         self.inner.struct_variant(fields, visitor)
     }
 }
@@ -398,7 +340,7 @@ mod tests {
     fn the_memory_is_enough_for_a_message_full_of_pairs() {
         let pairs = vec![(1_u64, 2_u64); (MAX_MESSAGE >> 12) / 2 - 10];
         let bytes = postcard::to_vec(&pairs).unwrap();
-        assert_eq!(decode_within(&bytes, MEMORY >> 12), Ok((pairs, 0)));
+        assert_eq!(decode_within(&bytes, MEMORY >> 12), Ok(pairs));
     }
 
     /// A byte on the wire can be a kilobyte in memory.
@@ -410,29 +352,16 @@ mod tests {
     }
 
     #[test]
-    fn an_older_message_lacks_the_last_fields_and_a_newer_one_has_more() {
-        #[derive(PartialEq, Debug, Serialize, Deserialize)]
-        enum Old {
-            Count { by: u8 },
+    fn a_missing_field_is_refused_even_if_it_has_a_default() {
+        #[derive(PartialEq, Debug, Deserialize)]
+        struct Count {
+            by: u8,
+            #[serde(default)]
+            times: u8,
         }
-        #[derive(PartialEq, Debug, Serialize, Deserialize)]
-        enum New {
-            Count {
-                by: u8,
-                #[serde(default)]
-                times: u32,
-                #[serde(default)]
-                names: Vec<String>,
-            },
-        }
-        let old = postcard::to_vec(&Old::Count { by: 5 }).unwrap();
-        assert_eq!(decode(&old), Ok(New::Count { by: 5, times: 0, names: vec![] }));
-        let new = postcard::to_vec(&New::Count { by: 5, times: 300, names: vec!["a".into()] }).unwrap();
-        assert_eq!(decode_begin(&new), Ok((Old::Count { by: 5 }, new.len() - old.len())));
-        // Only complete fields may be missing, and only at the end.
-        for end in [1, 3, new.len() - 1] {
-            assert!(matches!(decode::<New>(&new[..end]), Err(Undecodable::Type(_))), "{end}");
-        }
+
+        assert_eq!(decode(&[5, 2]), Ok(Count { by: 5, times: 2 }));
+        assert!(matches!(decode::<Count>(&[5]), Err(Undecodable::Type(_))));
     }
 
     #[test]

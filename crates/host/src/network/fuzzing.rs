@@ -23,6 +23,6 @@ pub fn write<T: Value + Serialize + DeserializeOwned>(message: &T) -> Result<Vec
 ///
 /// # Errors
 /// Why the receiver closes the connection.
-pub fn read<T: DeserializeOwned>(buffer: &mut Vec<u8>, is_newer: bool) -> Result<Vec<T>, String> {
-    take_messages(buffer, is_newer).map_err(|broken| broken.to_string())
+pub fn read<T: DeserializeOwned>(buffer: &mut Vec<u8>) -> Result<Vec<T>, String> {
+    take_messages(buffer).map_err(|broken| broken.to_string())
 }

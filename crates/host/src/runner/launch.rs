@@ -79,7 +79,6 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         let Config { network, timers, seed, version, recorder, program, .. } = config;
         journal::check_state(&M::Durable::default())?;
         let id = network.id;
-        let extends = migrations.extends();
         let opened =
             Journal::open_migrating(storage, &format!("{}, {id}", network.cluster), version, migrations)?;
         if let Some(dropped) = &opened.dropped {
@@ -100,9 +99,6 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
             Admission::new(id, trust, known, Box::new(move |ids| file.write(ids)), store_refusal);
         let (network, inbox) =
             Network::start_with_disks(sockets, network, Some(disks.into()), guests).await?;
-        if extends && !opened.journal.is_in_earlier_version() {
-            network.refuse_older_peers();
-        }
         let (orders, received) = mpsc::channel(ORDERS);
         let (end, ended) = watch::channel(None);
         let handle = Handle { orders, address: network.address(), ended: Ending(ended) };

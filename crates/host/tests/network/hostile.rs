@@ -13,13 +13,13 @@ use tokio::time::{Instant, timeout};
 use super::{loopback, node, reach, start};
 use crate::support::ignore_stalls;
 
-/// The greeting of a node of the cluster "test".
+/// The greeting of a node of the cluster "test". The bytes before the version are the protocol, 12,000.
 pub(super) fn hello(version: u8, from: u8, to: u8) -> Vec<u8> {
-    [&b"althing?"[..], &[10, 0, version, version, 4], b"test", &[from, to, 0]].concat()
+    [&b"althing?"[..], &[11, 0, 0xe0, 0x5d, version, 4], b"test", &[from, to, 0]].concat()
 }
 
 /// The answer to a good greeting.
-pub(super) const WELCOME: &[u8; 12] = b"althing!\x02\x00\x00\x01";
+pub(super) const WELCOME: &[u8; 11] = b"althing!\x01\x00\x02";
 
 /// Sends bytes and waits until the other side closes the connection.
 async fn send_until_closed(stream: &mut TcpStream, bytes: &[u8]) {
@@ -92,7 +92,7 @@ async fn bad_greetings_are_refused() {
         hello(1, 1, 1),
         hello(1, 200, 1),
         // Node 200, with an address. No server has such a number.
-        b"althing?\x17\x00\x01\x01\x04test\xc8\x01\x01\x01\x0b127.0.0.1:1".to_vec(),
+        b"althing?\x18\x00\xe0\x5d\x01\x04test\xc8\x01\x01\x01\x0b127.0.0.1:1".to_vec(),
     ] {
         let mut stream = TcpStream::connect(b.address()).await.unwrap();
         send_until_closed(&mut stream, &bytes).await;

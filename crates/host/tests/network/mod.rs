@@ -4,6 +4,7 @@ mod certificates;
 mod connections;
 mod hostile;
 mod machine;
+mod releases;
 mod slow;
 
 use std::collections::BTreeMap;

@@ -40,13 +40,12 @@ impl Cluster {
     }
 
     async fn start_among(&self, id: u8, patience: Duration, members: Membership) -> Replica {
-        self.start_version(1, id, patience, members).await
+        self.start_machine(id, patience, members).await
     }
 
     /// Starts a node of any program.
-    pub(super) async fn start_version<M>(
+    pub(super) async fn start_machine<M>(
         &self,
-        version: u16,
         id: u8,
         patience: Duration,
         members: Membership,
@@ -58,7 +57,7 @@ impl Cluster {
         let peers: BTreeMap<_, _> =
             (0..3).map(|peer| (node(peer), self.addresses[usize::from(peer)].to_string())).collect();
         let (disk, listen) = (self.disks[usize::from(id)].clone(), self.addresses[usize::from(id)]);
-        let network = network::Config { peers, version, ..network::Config::new("test", node(id), listen) };
+        let network = network::Config { peers, ..network::Config::new("test", node(id), listen) };
         let timers = |timer| match timer {
             Timer::Raft(timer) => raft::Timer::duration(timer, Duration::from_millis(300)),
             Timer::Machine(_, never) => match never {},

@@ -21,7 +21,6 @@ mod sampling;
 mod simulated;
 mod store;
 mod successor;
-mod upgrade;
 
 use althing::hosted::{Hosted, Report};
 use althing::raft::Command;

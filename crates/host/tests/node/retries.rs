@@ -63,7 +63,7 @@ async fn a_late_original_does_not_undo_the_next_request() {
     let members = Membership::new(NodeSet::first(3), NodeSet::EMPTY).expect("there are voters");
     let mut servers = Vec::new();
     for id in 0..3 {
-        servers.push(cluster.start_version::<Store<Register>>(1, id, REQUEST_TIMEOUT, members).await);
+        servers.push(cluster.start_machine::<Store<Register>>(id, REQUEST_TIMEOUT, members).await);
     }
     sleep(SETTLING_TIME).await;
 

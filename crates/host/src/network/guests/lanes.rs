@@ -170,8 +170,8 @@ impl<T: Portable> Lanes<T> {
             if is_full {
                 segments.reserve(READ);
             }
-            let mut messages = take_messages(&mut urgent, false)?;
-            messages.append(&mut take_messages(&mut ordered, false)?);
+            let mut messages = take_messages(&mut urgent)?;
+            messages.append(&mut take_messages(&mut ordered)?);
             if ordered.is_empty() {
                 ordered.shrink_to(READ);
             }

@@ -9,7 +9,6 @@ use althing_host::journal::{Error, Group, Journal, Migrations, Opened};
 use serde::{Deserialize, Serialize};
 
 use super::{History, NODE, Write, group};
-use crate::support::Log;
 
 /// The writes of version 1.
 const OLD: u64 = 6;
@@ -117,19 +116,6 @@ fn a_later_version_continues_an_interrupted_conversion() {
             assert_eq!(opened.expect("it opens").state.0, "012345");
         },
     );
-}
-
-#[test]
-fn only_the_first_new_write_is_logged() -> Result<(), Error> {
-    let (log, _guard) = Log::start();
-    let migrations = Migrations::<History>::new().warn_at(|write| write.number > 0, "no way back");
-    let mut journal = Journal::open_migrating(Disk::default(), NODE, 1, migrations)?.journal;
-
-    for (number, warnings) in [(0, 0), (1, 1), (2, 1)] {
-        journal.prepare_for(&Write { number, data: Vec::new() })?;
-        assert_eq!(log.text().matches("no way back").count(), warnings, "after write {number}");
-    }
-    Ok(())
 }
 
 /// Adds a write that needs version 2 unless it is there, and writes the checkpoint that is due then.

@@ -12,7 +12,7 @@ use althing::replicated::Replicated;
 use althing::{Durable, Event, Machine, Outbox, Persistent};
 use althing_host::monitoring::Measured;
 use althing_host::node::Node;
-use althing_host::operator::{self, Audit, ClusterFlags, Loopback, Operator, Program, Restore};
+use althing_host::operator::{self, ClusterFlags, Loopback, Operator, Program, Restore};
 use clap::{Parser, Subcommand};
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, BufReader, stdin};
@@ -96,8 +96,6 @@ enum Operation {
     Remote(operator::Command<Loopback>),
     /// Make the data folder of a new cluster from a backup
     Restore(Restore<Arguments>),
-    /// Check what servers have recorded with --record
-    Audit(Audit),
 }
 
 impl Program for Arguments {
@@ -117,7 +115,6 @@ async fn run(Arguments { command, listen, cluster }: Arguments) -> Result<(), Bo
     match command {
         Some(Operation::Remote(command)) => Ok(command.run().await?),
         Some(Operation::Restore(restore)) => Ok(restore.run(|holder: Holder| holder)?),
-        Some(Operation::Audit(audit)) => Ok(audit.run::<LockService>()?),
         None => {
             let (listener, measured) = (TcpListener::bind(listen).await?, Measured::begin()?);
             let config = cluster.config(|never: NoTimer| match never {})?;

@@ -2,6 +2,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+#[cfg(feature = "audit")]
 use althing_check::audit::AuditError;
 
 use crate::journal;
@@ -46,6 +47,7 @@ pub enum Error {
         problem: String,
     },
     /// An audit has found a violation, or cannot read its files.
+    #[cfg(feature = "audit")]
     #[error("{0}")]
     Audit(Box<AuditError>),
     /// Standard output cannot be written.
@@ -57,6 +59,7 @@ impl Error {
     /// Whether the command worked, and found something wrong with the cluster.
     pub fn is_finding(&self) -> bool {
         match self {
+            #[cfg(feature = "audit")]
             Self::Audit(error) => matches!(**error, AuditError::Violated(_)),
             other => matches!(other, Self::NotServing(_)),
         }

@@ -1,6 +1,6 @@
 //! What it takes to operate a [replicated](althing::replicated) service: flags, commands, health checks and backups.
 //!
-//! `examples/lock.rs` in this package is a complete service with all of them.
+//! `examples/lock.rs` in this package is a complete service.
 //!
 //! | side | part | what it does |
 //! |---|---|---|
@@ -10,7 +10,8 @@
 //! | server | [`http`] | the same as routes |
 //! | both | [`tls`] | encrypts the connections of clients |
 //! | client | [`Command`] | `status`, `members` and `backup`, as clients of those routes |
-//! | offline | [`Restore`], [`Audit`], [`CertificateFlags`] | the commands `restore`, `audit` and `certificates` |
+//! | offline | [`Restore`], [`CertificateFlags`] | the commands `restore` and `certificates` |
+//! | offline | `Audit`, with the feature `audit` | the command `audit`, which runs the model checker on recordings |
 //!
 //! The commands have no credentials, so they work only if the server listens on loopback. To allow them from elsewhere, put
 //! `http::operations` behind your own authentication, and implement `Remote`.
@@ -18,6 +19,7 @@
 //! If your server has a protocol of its own, carry [`Member`] and [`Progress`] over it, and call [`print_status`] and
 //! [`repeat_change`].
 
+#[cfg(feature = "audit")]
 mod audit;
 mod backup_file;
 mod certificate_flags;
@@ -35,6 +37,7 @@ mod restore;
 mod server;
 pub mod tls;
 
+#[cfg(feature = "audit")]
 pub use audit::{Audit, audit, print_audit};
 pub use backup_file::Backup;
 pub use certificate_flags::CertificateFlags;

@@ -62,7 +62,7 @@ async fn bad_frames_close_their_connection_and_everything_else_goes_on() {
     for bytes in frames {
         let mut stream = TcpStream::connect(b.address()).await.unwrap();
         stream.write_all(&hello(1, 2, 1)).await.unwrap();
-        let mut welcome = [0; 12];
+        let mut welcome = [0; WELCOME.len()];
         stream.read_exact(&mut welcome).await.unwrap();
         assert_eq!(welcome, *WELCOME);
         send_until_closed(&mut stream, &bytes).await;

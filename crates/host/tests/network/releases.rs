@@ -5,8 +5,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
 use super::{loopback, node, start};
-use crate::support::log::Log;
-use crate::support::{LONG, ignore_stalls};
+use crate::support::{LONG, Log, ignore_stalls};
 
 const ADVICE: &str = "Stop all processes, upgrade them to the same release, and start them again";
 /// Node 0 of release 0.11.0 greets node 1 of the cluster "test", and offers the versions 1 to 1.

@@ -23,8 +23,8 @@ The bugs are in the text files in this folder, separated by blank lines:
 checked, but never count as missed. `check` names the models to explore. Changes look like a diff: `-` begins an
 old line, `+` a new one, and a space one that stays. The old lines must occur exactly once in the file, whatever
 their indentation and comments. For another change, repeat `file`. `bug!()` is true if the bug is switched on.
-`.first_only!()` then ends an iterator after its first element. collections.txt does that to the loops of `Leadership`,
-`Roster` and `jobs`, so each of those bugs needs a profile with two elements in its collection.
+`.first_only!()` then ends an iterator after its first element. collections.txt does that to the loops of `Leadership`
+and `Roster`, so each of those bugs needs a profile with two elements in its collection.
 """
 import argparse
 import json

@@ -50,7 +50,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # Some parts build earlier releases.
+          fetch-depth: 0 # Some parts build the latest release.
       - uses: actions/setup-node@v6
         with:
           node-version: 26

@@ -192,7 +192,7 @@ fn idle_team(seed: u64, passing: Passing, joining: Joining) -> Workload {
     }
 }
 
-fn judge_idle_team(workload: &Workload, record: &Record) -> Breaches {
+pub(super) fn judge_idle_team(workload: &Workload, record: &Record) -> Breaches {
     let mut breaches = judge(workload, record);
     let jobs = workload.jobs.len();
 

@@ -1,8 +1,6 @@
 //! The laws of the scheduler, on generated workloads under simulated time.
-//!
-//! Apart from `Input::Retry` and `with_broadcast_limit`, this uses only what release 0.4.0 has, so that `.ci/simulate` can show
-//! that the judge finds the faults of 0.4.0, 0.5.0 and 0.8.0.
 
+mod bad_runs;
 mod failures;
 mod judge;
 mod large_teams;

@@ -17,8 +17,7 @@
 //!   old address or another.
 //!
 //! The properties are called *laws*, and `judge.rs` lists them. A run that violates one is printed with the host's log. For
-//! each law, a test breaks an assumption and checks that the law then fails. `.ci/simulate` also checks that the judge finds
-//! the known bugs of release 0.3.0.
+//! each law, a test breaks an assumption and checks that the law then fails.
 
 mod certificates;
 mod contractor;
@@ -26,7 +25,6 @@ mod faults;
 mod judge;
 mod manager;
 mod program;
-mod recent;
 mod replacement;
 mod run;
 mod scenario;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use althing_host::jobs::Manager;
+use althing_host::jobs::{Manager, State};
 use althing_host::{Error, Timing};
 use futures_util::future::try_join_all;
 use tokio::time::sleep;
@@ -10,11 +10,10 @@ use tokio::time::sleep;
 use crate::contractor::{ENDLESS, PANIC_AFTER_LEASE, PANIC_UNDER_LEASE, Product, Task};
 use crate::judge::Law;
 use crate::program::Program;
-use crate::recent;
 use crate::world::{Phase, name};
 
-/// The version of a task that has a limit of attempts, if the release has those.
-pub(crate) const LIMITED: u32 = 3;
+/// The version of a task that has a limit of attempts.
+const LIMITED: u32 = 3;
 const ABANDONED: &str = "limit of attempts";
 const KEYS: [&str; 3] = ["a", "", "þing \"3\""];
 
@@ -84,7 +83,7 @@ impl Client<'_> {
                 match choice {
                     0 => self.remove().await,
                     1 => self.submit().await,
-                    2 if recent::IS_AVAILABLE && world.one_in(2) => self.state().await,
+                    2 if world.one_in(2) => self.state().await,
                     2 => self.keys().await,
                     3 | 4 => {
                         self.remove().await?;
@@ -105,7 +104,7 @@ impl Client<'_> {
         let version = world.random().u32(..4);
         let padding = "x".repeat(world.scenario.payload >> (3 * version));
         self.expect(|job| job.versions.contains(&None) && job.versions.insert(Some(version)));
-        match recent::submit(&self.manager, &Task { key: self.key.into(), version, padding }).await {
+        match submit(&self.manager, &Task { key: self.key.into(), version, padding }).await {
             Ok(()) => self.learn("a job is submitted", |it| it == Some(version)),
             Err(Error::Invalid(_)) => {
                 self.learn("a second task is refused", |it| it.is_some_and(|it| it != version))
@@ -134,7 +133,7 @@ impl Client<'_> {
     /// A job that has ended has its result at once, and no other one has had a result.
     async fn state(&self) -> Result<(), Error> {
         let seen = self.expect(|job| job.outcome.as_ref().map(Result::is_ok));
-        let state = recent::state(self.program, &self.manager, self.key).await?;
+        let state = state(self.program, &self.manager, self.key).await?;
         self.learn("a state is read", |it| it.is_some() == state.is_some());
         let has_succeeded = state.flatten();
         if has_succeeded.is_some() {
@@ -210,5 +209,32 @@ impl Client<'_> {
     fn expect<T>(&self, change: impl FnOnce(&mut Expected) -> T) -> T {
         let no_job = || Expected { versions: [None].into(), outcome: None };
         change(self.program.world.state().jobs.entry(self.key.into()).or_insert_with(no_job))
+    }
+}
+
+async fn submit(manager: &Manager<Task, Product>, task: &Task) -> Result<(), Error> {
+    if task.version == LIMITED {
+        manager.submit_with_limit(&task.key, task, 1).await
+    } else {
+        manager.submit(&task.key, task).await
+    }
+}
+
+/// `None` if there is no such job. Otherwise, whether it has succeeded, once it has ended.
+async fn state(
+    program: &Program,
+    manager: &Manager<Task, Product>,
+    key: &str,
+) -> Result<Option<Option<bool>>, Error> {
+    let earlier = program.world.judge().latest_token(key);
+    match manager.state(key).await {
+        Ok(State::Running { token, .. }) => {
+            let problem = format_args!("token {token} is said to run after token {earlier}");
+            program.world.judge().require(Law::TokensGrow, token >= earlier, problem);
+            Ok(Some(None))
+        }
+        Ok(state) => Ok(Some((state != State::Waiting).then_some(state == State::Done))),
+        Err(Error::UnknownJob(_)) => Ok(None),
+        Err(error) => Err(error),
     }
 }

@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::judge::Law;
 use crate::scenario::{Mutant, Protocol};
 use crate::world::{Installation, Phase, Role, World};
-use crate::{contractor, manager, recent, voter};
+use crate::{contractor, manager, voter};
 
 /// What the simulated disk says when it fails as planned.
 const DISK_FAULTS: [&str; 2] = ["no storage space", "the simulated machine has stopped"];
@@ -83,7 +83,7 @@ impl Program {
         let id = self.installation.id as u8;
         let mut setup = Setup::new(self.installation.group, id, "").simulated(self.clone());
         setup.listen = Some(socket(self.computer));
-        recent::set_generation(&mut setup, self.installation.generation);
+        setup.generation = self.installation.generation;
         setup.tls =
             self.world.certificates.as_ref().map(|it| Tls::in_folder(it.path(), NodeId::outside(id.into())));
         setup
@@ -141,10 +141,10 @@ impl Program {
 
 /// Whether the error says that this process does not belong with its peers.
 pub(crate) fn is_refusal(error: &Error) -> bool {
-    // This must also compile with release 0.3.0, which has no variant for the other cases.
-    matches!(error, Error::OtherFolder(_) | Error::Disagreement(_))
-        || error.to_string().contains("refused for good")
-        || error.to_string().contains("cannot join the manager")
+    matches!(
+        error,
+        Error::OtherFolder(_) | Error::Disagreement(_) | Error::Replaced { .. } | Error::Refused(_)
+    )
 }
 
 impl Simulation for Program {

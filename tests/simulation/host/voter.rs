@@ -1,24 +1,26 @@
 //! A generated application of the election.
 
+use std::sync::atomic::Ordering;
+
 use althing_host::election::Election;
 use althing_host::{Error, Lease, Timing};
 use tokio::time::sleep;
 
 use crate::judge::{Holder, LEAD, Law};
 use crate::program::Program;
-use crate::recent;
-use crate::work::work;
-use crate::world::{Phase, name};
+use crate::scenario::Mutant;
+use crate::work::{step, work};
+use crate::world::{Phase, Role, name};
 
 pub(crate) async fn run(program: &Program) -> Result<(), Error> {
     let world = &program.world;
     let timing = Timing::new(world.scenario.lease).expect("it is in range");
     let peers: Vec<_> = (0..program.installation.voters).map(name).collect();
     let election = Election::join(program.setup(), peers, timing).await?;
-    recent::watch(program, &election);
+    watch(program, &election);
     let mut voter = Voter { program, election, held: None };
     if !program.during_faults(voter.call_at_random()).await? {
-        if recent::IS_AVAILABLE && world.one_in(2) {
+        if world.one_in(2) {
             world.judge().see("an election is dropped", format_args!("computer {}", program.computer));
             return Ok(());
         }
@@ -34,10 +36,10 @@ pub(crate) async fn run(program: &Program) -> Result<(), Error> {
     }
 }
 
-pub(crate) struct Voter<'a> {
-    pub(crate) program: &'a Program,
-    pub(crate) election: Election,
-    pub(crate) held: Option<(Holder, Lease)>,
+struct Voter<'a> {
+    program: &'a Program,
+    election: Election,
+    held: Option<(Holder, Lease)>,
 }
 
 impl Voter<'_> {
@@ -55,7 +57,7 @@ impl Voter<'_> {
                 }
                 4..7 => _ = program.impatiently(1, self.election.leader()).await.transpose()?,
                 7..10 => sleep(world.duration(1)).await,
-                10..19 if recent::IS_AVAILABLE => recent::call_at_random(self).await?,
+                10..19 => lead_or_ask(self).await?,
                 _ => _ = program.impatiently(10, self.hold()).await.transpose()?,
             }
         }
@@ -75,8 +77,83 @@ impl Voter<'_> {
     }
 }
 
+/// Follows the leader in a task of its own, until the voter stops.
+fn watch(program: &Program, election: &Election) {
+    let Program { world, computer, installation, .. } = program.clone();
+    let mut watch = election.watch();
+    program.process.spawn(async move {
+        while let Ok(leader) = watch.changed().await {
+            let Some(leader) = leader else { continue };
+            let is_wrong = world.scenario.mutant == Some(Mutant::WatchesMisname);
+            world.judge().see("a watch names a leader", format_args!("{leader:?}, computer {computer}"));
+            world.judge().name_winner(leader.token, if is_wrong { computer } else { leader.id.into() });
+            if installation.role == Role::Member {
+                world.state().participants.insert(installation.id);
+            }
+        }
+        world.judge().require(Law::WatchesAgree, watch.current().is_none(), "a stopped voter names a leader");
+    });
+}
+
+async fn lead_or_ask(voter: &mut Voter<'_>) -> Result<(), Error> {
+    let program = voter.program;
+    let call = program.world.random().u8(..8);
+    match call {
+        0 => _ = program.impatiently(10, ask_while_waiting(voter)).await.transpose()?,
+        1 => {}
+        _ => lead(voter).await?,
+    }
+    if !program.world.one_in(3) {
+        program.impatiently(2, confirm_stopped(voter)).await.transpose()?;
+    }
+    Ok(())
+}
+
+async fn lead(Voter { program, election, held }: &mut Voter<'_>) -> Result<(), Error> {
+    let mut has_led = false;
+    let call = election.lead(|lease: Lease| {
+        has_led = true;
+        work(program.clone(), begin(program, held, &lease), lease)
+    });
+    let is_complete = program.impatiently(10, call).await.transpose()?;
+    require_ended(program, held.as_ref(), "`lead`");
+    let mut judge = program.world.judge();
+    let problem = "`lead` has returned the value of work that had seen its lease end";
+    judge.require(Law::OnlyLeasedWorkCounts, is_complete != Some(false), problem);
+    if has_led {
+        let event = if is_complete.is_some() { "`lead` returns" } else { "`lead` is dropped while it leads" };
+        judge.see(event, format_args!("computer {}", program.computer));
+    }
+    Ok(())
+}
+
+async fn confirm_stopped(Voter { program, election, held }: &mut Voter<'_>) -> Result<(), Error> {
+    let world = &program.world;
+    let is_early = world.scenario.mutant == Some(Mutant::StopsAreConfirmedEarly);
+    while program.threads.load(Ordering::Relaxed) > 0 && !is_early {
+        sleep(step(program)).await;
+    }
+    election.confirm_stopped().await?;
+    require_ended(program, held.as_ref(), "a confirmed stop");
+    if let Some((_, lease)) = held {
+        world.judge().see("a stop is confirmed", format_args!("token {}", lease.token()));
+    }
+    Ok(())
+}
+
+async fn ask_while_waiting(Voter { program, election, held }: &mut Voter<'_>) -> Result<(), Error> {
+    let elected = election.elected();
+    let elected = async { elected.await.map(|lease| begin(program, held, &lease)) };
+    let asked = async {
+        let leader = election.leader().await?;
+        program.world.judge().see("a candidate asks who leads", format_args!("{leader:?}"));
+        Ok(())
+    };
+    tokio::try_join!(elected, asked).map(drop)
+}
+
 /// Tells the judge of a lease, unless the application holds it already.
-pub(crate) fn begin(program: &Program, held: &mut Option<(Holder, Lease)>, lease: &Lease) -> Holder {
+fn begin(program: &Program, held: &mut Option<(Holder, Lease)>, lease: &Lease) -> Holder {
     let Program { world, computer, installation, .. } = program;
     let holder = match held.take() {
         Some((holder, earlier)) if earlier.is_valid() && earlier.token() == lease.token() => holder,
@@ -91,7 +168,7 @@ pub(crate) fn begin(program: &Program, held: &mut Option<(Holder, Lease)>, lease
     holder
 }
 
-pub(crate) fn require_ended(program: &Program, held: Option<&(Holder, Lease)>, cause: &str) {
+fn require_ended(program: &Program, held: Option<&(Holder, Lease)>, cause: &str) {
     let has_ended = held.is_none_or(|(_, lease)| !lease.is_valid());
     program.world.judge().require(Law::LeasesEnd, has_ended, format_args!("a lease outlasts {cause}"));
 }

@@ -26,29 +26,17 @@ const CHECK: &str = r#"sh check.sh && cp -RPp . "$SHARED/round/checked/$$""#;
 const SETUP: &str = r#"--setup 'cp "$SHARED/repository/.env" .; echo more | cat .env - >dir/.key; true'"#;
 const GLOBAL_CONFIG: &str =
     "[user]\nname = User\nemail = user@localhost\n[protocol \"file\"]\nallow = always\n";
-/// Faults of a release: what the agent, the user or the world does, and the violation that follows.
-const FAULTS_OF_0_2_0: [(&str, &str); 12] = [
-    ("Reboot", "the agent did not change"),
-    ("Copy", "a live worktree was removed"),
-    ("NewList", "accepted work is unreachable"),
-    ("lib/code", "lacks the change to lib/code"),
-    ("Delivery", "lacks the change"),
-    ("git rm recent", "lacks the change to recent"),
-    ("switch althing", "nobody accepted"),
-    ("script: \"\"", "the check has not passed"),
-    ("cherry-pick", "conflict markers"),
-    (">check.sh", "fails the user's check"),
-    ("git config", "the user's repository has changed"),
-    ("node_modules", "destroy node_modules"),
-];
-const FAULTS_OF_0_3_0: [(&str, &str); 7] = [
-    (">.gitignore", "the user's secret"),
-    ("add -f .env", "overwrite an ignored file"),
-    ("mv dir Dir", "lacks the change to Dir"),
-    ("chmod", "lacks the change"),
-    ("Reset", "although no work builds on it"),
-    ("Reset", "without a word"),
-    ("Squash", "old code"),
+/// What a faulty worker could leave behind, and the violation that the judge must then report.
+const DAMAGES: [(&str, &str); 6] = [
+    ("git config user.name Agent", "hands off: the user's repository has changed"),
+    ("rm -r ../round/checked/*", "checked: the check has not passed on the head"),
+    ("echo lost >../round/after/lost", "nothing lost: the head lacks the change to lost"),
+    ("echo stale >../round/before/stale", "no surprises: the agent has started on old code"),
+    ("git update-ref refs/heads/althing side", "checked: the branch is at a commit that nobody accepted"),
+    (
+        "git for-each-ref --format='delete %(refname)' refs/althing | git update-ref --stdin",
+        "nothing lost: accepted work is unreachable",
+    ),
 ];
 
 #[test]
@@ -57,11 +45,12 @@ fn random_agents_break_no_law() {
     let seeds = seeds(sized(0..1, 0..20));
     for seed in seeds.clone() {
         let mut random = Rng::with_seed(seed);
-        let mut world = World::new(env!("CARGO_BIN_EXE_althing-market").into(), &mut random);
+        let mut world = World::new(&mut random);
         for _ in 0..ATTEMPTS_PER_SEED {
             let actions = world.let_user_act(&mut random);
             let agent = Agent::draw(&mut random);
-            let violations = world.attempt(&agent);
+            let evidence = world.attempt(&agent);
+            let violations = world.judge(&evidence);
             assert!(
                 violations.is_empty(),
                 "seed {seed}: {violations:#?}\n{actions:?}\n{agent:?}\n{}\n{}",
@@ -81,49 +70,19 @@ fn random_agents_break_no_law() {
 }
 
 #[test]
-#[ignore = "needs althing-market of release 0.2.0 in $RELEASED_MARKET: see .ci/worktrees"]
-fn random_agents_find_the_faults_of_0_2_0() {
-    let missing = find_faults(&FAULTS_OF_0_2_0, false);
-    assert!(missing.len() <= 4, "not found: {missing:?}");
-}
+fn the_judge_notices_a_breach_of_each_law() {
+    let mut world = World::new(&mut Rng::with_seed(0));
+    // Before the first attempt, the user's commit cannot lack accepted work.
+    world.user.is_up_to_date = true;
+    let agent = Agent { script: "echo new >a".into(), is_remote: false, mishap: Mishap::None };
+    let evidence = world.attempt(&agent);
+    assert_eq!(world.judge(&evidence), Vec::<String>::new());
 
-#[test]
-#[ignore = "needs althing-market of release 0.3.0 in $RELEASED_MARKET: see .ci/worktrees"]
-fn random_agents_find_the_faults_of_0_3_0() {
-    assert_eq!(find_faults(&FAULTS_OF_0_3_0, true), []);
-}
-
-/// Returns the faults that it has not found. Release 0.2.0 has no `--setup`, and would fail too early with an active user.
-fn find_faults<'a>(faults: &[(&'a str, &'a str)], is_recent: bool) -> Vec<(&'a str, &'a str)> {
-    let program = env::var("RELEASED_MARKET").expect("it names the program");
-    let mut missing = faults.to_vec();
-    for seed in seeds(0..150) {
-        let mut random = Rng::with_seed(seed);
-        let mut world = World::new(program.clone(), &mut random);
-        world.has_setup &= is_recent;
-        for _ in 0..ATTEMPTS_PER_SEED {
-            let actions = if is_recent { world.let_user_act(&mut random) } else { Vec::new() };
-            let mut agent = Agent::draw(&mut random);
-            if !is_recent && matches!(agent.mishap, Mishap::User(_)) {
-                agent.mishap = Mishap::None;
-            }
-            let violations = world.attempt(&agent);
-            let story = format!("{actions:?} {agent:?}");
-            let is_found = |it: &mut (&str, &str)| story.contains(it.0) && violations.concat().contains(it.1);
-            missing.extract_if(.., is_found).for_each(|fault| println!("seed {seed} finds {fault:?}"));
-            // A damaged repository would also fail the next attempt.
-            if violations
-                .iter()
-                .any(|it| !["remarks", "has not passed", "the note"].iter().any(|word| it.contains(word)))
-            {
-                break;
-            }
-        }
-        if missing.is_empty() {
-            break;
-        }
+    for (damage, violation) in DAMAGES {
+        assert!(world.holds(damage), "`{damage}` has failed");
+        let violations = world.judge(&evidence);
+        assert!(violations.iter().any(|found| found == violation), "after `{damage}`: {violations:#?}");
     }
-    missing
 }
 
 fn seeds(usual: Range<u64>) -> Range<u64> {
@@ -134,8 +93,6 @@ fn seeds(usual: Range<u64>) -> Range<u64> {
 
 struct World {
     bench: Bench,
-    /// The client. The server is always today's.
-    program: String,
     /// Each head that a list has accepted.
     accepted: Vec<String>,
     done: usize,
@@ -147,10 +104,9 @@ struct World {
 }
 
 impl World {
-    fn new(program: String, random: &mut Rng) -> Self {
+    fn new(random: &mut Rng) -> Self {
         let mut world = Self {
             bench: Bench::start(&[]),
-            program,
             accepted: Vec::new(),
             done: 0,
             user: User::default(),
@@ -174,8 +130,8 @@ impl World {
         actions
     }
 
-    /// Lets an agent work on a new task, and returns the violations.
-    fn attempt(&mut self, agent: &Agent) -> Vec<String> {
+    /// Lets an agent work on a new task.
+    fn attempt<'a>(&mut self, agent: &'a Agent) -> Evidence<'a> {
         if agent.mishap == Mishap::NewList {
             self.bench.server = Server::start(&QUICK_RETRIES);
         }
@@ -203,7 +159,7 @@ impl World {
             let history = self.sh("git rev-list main~ --");
             self.user.commits.retain(|it| !history.contains(&it.0));
         }
-        self.judge(&Evidence { agent, task, previous, expected_start, belongings })
+        Evidence { agent, task, previous, expected_start, belongings }
     }
 
     /// Returns the user's belongings, as the user has last left them.
@@ -273,7 +229,9 @@ impl World {
     fn shell(&self, script: &str) -> Command {
         let mut shell = Command::new("sh");
         shell.args(["-c", script]).current_dir(self.path("repository")).env_clear();
-        shell.envs(env::var_os("PATH").map(|path| ("PATH", path))).env("MARKET", &self.program);
+        shell
+            .envs(env::var_os("PATH").map(|path| ("PATH", path)))
+            .env("MARKET", env!("CARGO_BIN_EXE_althing-market"));
         shell
             .envs(["HOME", "SHARED", "GIT_CEILING_DIRECTORIES"].map(|name| (name, self.bench.shared.path())));
         shell.env("TMPDIR", self.path("tmp")).env("GIT_CONFIG_GLOBAL", self.path("global"));

@@ -27,7 +27,7 @@ jobs:
     outputs:
       parts: ${{ steps.list.outputs.parts }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - id: list
         run: |
           parts=$("$SCRIPT" --list | jq --raw-input --null-input --compact-output '[inputs | split(" ")[0]]')
@@ -48,10 +48,10 @@ jobs:
       # The tests kill processes, whose orphans need a process 1 that reaps them.
       options: --init ${{ inputs.container-options }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # Some parts build the latest release.
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - run: |

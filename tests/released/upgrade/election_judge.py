@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 ACTION = re.compile(r"agent (\d) with token (\d+): ")
 CONNECTED = re.compile(r": connected node=\D*(\d) peer=\D*(\d)")
-STEP = re.compile(r"test: (start|kill|terminate|isolate) (\d)")
+STEP = re.compile(r"test: (start|kill|terminate) (\d)")
 COMPLAINT = re.compile(r" ERROR |^Error|panicked|cannot be decoded|cannot send a message|fenced off")
 
 
@@ -36,7 +36,7 @@ def judge(lines: list[str]) -> str | None:
     'line 3: voter 0 uses token 1 again after a restart'
     >>> judge([first, "a message cannot be decoded"])
     'line 2: a message cannot be decoded'
-    >>> link = "INFO dial: connected node=n0 peer=n1 version=1"
+    >>> link = "INFO dial: connected node=n0 peer=n1"
     >>> judge([link, "test: start 1", link])
     >>> judge([link, "test: start 2", link])
     'line 3: the connection from 0 to 1 was dropped without a fault'

@@ -13,6 +13,8 @@ from typing import Any
 
 # How long anything may take, in seconds. It only ends runs that would hang.
 TIMEOUT = 60
+# What a process says when it meets one of another release.
+ADVICE = "Stop all processes, upgrade them to the same release"
 
 
 class Wrong(Exception):
@@ -86,8 +88,10 @@ class Server:
         until(f"server {self.number} reports {name}", lambda: metrics.update(self.metrics()) or name in metrics)
         return int(metrics[name])
 
-    def files(self) -> set[Path]:
-        return {*self.data.glob("*.checkpoint"), *self.data.glob("*.journal")}
+    def has_advised(self) -> bool:
+        """Whether the server has met another release since its latest start, and has said what to do."""
+        self.expect_alive()
+        return ADVICE in self.log.read_text().rpartition(f"starting {self.program}\n")[2]
 
 
 class Cluster:
@@ -103,6 +107,13 @@ class Cluster:
             if server.process:
                 server.process.kill()
                 server.process.wait()
+
+    def upgrade(self, program: Path, lease: int, kill: bool = False) -> None:
+        """Stops all servers, and then starts this program on their data."""
+        for server in self.servers:
+            server.stop(kill)
+        for server in self.servers:
+            server.start(program, lease)
 
     def running(self) -> list[Server]:
         return [server for server in self.servers if server.process]

@@ -19,7 +19,6 @@ def keep_merges(cluster: Cluster, old: Path, new: Path) -> None:
     print("a worktree that is open during the upgrade", flush=True)
     for server in cluster.servers:
         server.start(old, 900)
-    until("all use version 2", lambda: all(server.metric("data_version") == 2 for server in cluster.servers))
     (cluster.folder / "repository").mkdir()
     run(cluster, "git", "init", "-q")
     run(cluster, "git", "commit", "-q", "--allow-empty", "-m", "Begin")
@@ -32,10 +31,7 @@ def keep_merges(cluster: Cluster, old: Path, new: Path) -> None:
     flags = ["2", str(token), "--name", "ada", "--setup", "touch prepared"]
     Path(run(cluster, old, "worktree", *flags), "second").touch()
 
-    for server in cluster.servers:
-        server.stop()
-        server.start(new, 900)
-        cluster.catch_up(server)
+    cluster.upgrade(new, 900)
 
     after = cluster.must("GET", "/v1/tasks/1")["history"][0]
     for field in ("queued_ms", "merging_ms"):

@@ -1,4 +1,4 @@
-"""Upgrades three servers under load, one at a time, with every detour that an operator may take."""
+"""Kills three servers under load, starts the new program on their data, and judges what their clients were told."""
 
 import itertools
 import json
@@ -9,97 +9,46 @@ from pathlib import Path
 from typing import Any
 
 import judge
-from load import Agent, Load
+from load import Load
 from servers import TIMEOUT, Cluster, Server, Wrong, expect, until
 
 LEASE = 10
-# A server compacts its log at this many entries, so a follower that lacks more needs a snapshot.
+# A server compacts its log at this many entries.
 LOG_ENTRIES = 10_000
 
 
-class Rolling:
+class UnderLoad:
     def __init__(self, cluster: Cluster, load: Load, old: Path, new: Path) -> None:
         self.cluster, self.load, self.old, self.new = cluster, load, old, new
         self.begin = time.monotonic()
 
     def run(self) -> None:
-        """Upgrades the cluster, and judges what its clients were told."""
+        self.step("three old servers")
+        for server in self.cluster.servers:
+            server.start(self.old, LEASE)
+        self.load.start({"old-work": self.old, "new-work": self.new})
+        self.compact()
         release = threading.Event()
-        holders = self.mix_versions(release)
+        agent, award = self.load.hold("holder", release)
+        self.load.expect_progress()
 
-        self.step("server 1 is upgraded again, and tasks that were taken before are delivered")
-        second = self.cluster.servers[1]
-        second.start(self.new, LEASE)
-        self.lead(second)
+        self.step("all servers are killed and upgraded, and a task that was taken before is delivered")
+        self.cluster.upgrade(self.new, LEASE, kill=True)
+        self.load.expect_progress()
+        self.expect_no_loss()
         release.set()
-        for agent, award in holders:
-            expect(agent.renew(award) == LEASE, f"the lease is not {LEASE} s: {award}")
-            agent.deliver(award)
+        expect(agent.renew(award) == LEASE, f"the lease is not {LEASE} s: {award}")
+        agent.deliver(award)
 
         self.use_old_commands()
         self.judge()
         self.restart_all(self.cluster.tasks())
 
-    def mix_versions(self, release: threading.Event) -> list[tuple[Agent, judge.Award]]:
-        """Leaves servers 0 and 2 upgraded, and server 1 down. Returns two agents that hold tasks until `release`."""
-        self.step("three old servers")
-        for server in self.cluster.servers:
-            server.start(self.old, LEASE)
-        self.load.start({"old-work": self.old, "new-work": self.new})
-        holders = [self.load.hold("holder-under-old", release)]
-        self.load.expect_progress()
-        self.upgrade_first()
-        holders.append(self.load.hold("holder-under-new", release))
-        self.upgrade_second()
-        self.roll_back()
-        return holders
-
     def step(self, text: str) -> None:
         print(f"{time.monotonic() - self.begin:4.0f} s: {text}", flush=True)
 
-    def upgrade_first(self) -> None:
-        first, second, _ = self.cluster.servers
-        self.step("server 0 is upgraded, gets a snapshot from an old leader, and leads")
-        first.stop()
-        self.compact()
-        first.start(self.new, LEASE)
-        self.lead(first)
-        self.step("an old server leads again")
-        self.lead(second)
-        self.lead(first)
-
-    def upgrade_second(self) -> None:
-        first, second, third = self.cluster.servers
-        self.step("server 1 is upgraded; server 2, still old, is down")
-        self.replace(second, self.new)
-        third.stop()
-        self.compact()
-        self.load.expect_progress()
-        self.step("server 2 gets a snapshot from a new leader, and leads")
-        third.start(self.old, LEASE)
-        self.lead(third)
-        self.lead(first)
-
-    def roll_back(self) -> None:
-        first, second, third = self.cluster.servers
-        self.step("server 1 is rolled back, and server 2 is upgraded")
-        self.replace(second, self.old)
-        self.replace(third, self.new)
-        self.load.expect_progress()
-        self.step("server 1 leads after its rollback")
-        self.lead(second)
-        self.lead(first)
-        self.step("server 1 is down, and all that run are new")
-        second.stop(kill=True)
-        self.load.expect_progress()
-
-    def replace(self, server: Server, program: Path) -> None:
-        server.stop()
-        server.start(program, LEASE)
-        self.cluster.catch_up(server)
-
     def compact(self) -> None:
-        """Commits so many entries that a server that is down needs a snapshot."""
+        """Commits so many entries that the servers compact their logs."""
         goal = self.cluster.committed() + LOG_ENTRIES + 1_000
         while (committed := self.cluster.committed()) < goal:
             # Each task is an entry. Cancelling the first one ends them all.
@@ -109,12 +58,6 @@ class Rolling:
             numbers = self.cluster.must("POST", "/v1/tasks", [head, *rest])["tasks"]
             self.load.notes.posted.update(zip(keys, numbers, strict=True))
             self.cluster.must("DELETE", f"/v1/tasks/{numbers[0]}")
-
-    def lead(self, server: Server) -> None:
-        """Makes this server the leader, and checks the list that it has."""
-        self.elect(server)
-        self.load.expect_progress()
-        self.expect_no_loss()
 
     def elect(self, server: Server) -> None:
         self.cluster.catch_up(server)
@@ -181,10 +124,7 @@ class Rolling:
 
     def restart_all(self, before: dict[int, Any]) -> None:
         self.step("all servers restart, and each has the same list")
-        for other in self.cluster.running():
-            other.stop(kill=True)
-        for other in self.cluster.servers:
-            other.start(self.new, LEASE)
+        self.cluster.upgrade(self.new, LEASE, kill=True)
         for other in self.cluster.servers:
             self.elect(other)
             expect(self.cluster.tasks() == before, f"server {other.number} has another list")

@@ -12,6 +12,10 @@ pub struct ContractNet;
 #[doc = include_str!("docs/library/coordination.md")]
 pub struct Coordination;
 
+// `docs/library/contract-net.md` links to this page for the contract net's timers.
+#[doc = include_str!("src/contract_net/front.md")]
+pub struct ContractNetApi;
+
 // `docs/library/tls.md` shows excerpts of this file.
 #[doc = include_str!("crates/host/src/certificates.md")]
 pub struct Tls;

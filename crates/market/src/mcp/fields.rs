@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
@@ -50,8 +51,26 @@ impl fmt::Display for Fields {
 
 impl<'de> Deserialize<'de> for Fields {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        let fields: Vec<(String, &RawValue)> = tuple_vec_map::deserialize(from)?;
-        Ok(Self(fields.into_iter().map(|(name, json)| (name, json.get().into())).collect()))
+        from.deserialize_map(FieldsVisitor)
+    }
+}
+
+/// Reads the fields in their order. Unlike a map, it keeps a repeated field, so that the tool can refuse it.
+struct FieldsVisitor;
+
+impl<'de> Visitor<'de> for FieldsVisitor {
+    type Value = Fields;
+
+    fn expecting(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        to.write_str("a map")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut object: A) -> Result<Fields, A::Error> {
+        let mut fields = Vec::new();
+        while let Some((name, json)) = object.next_entry::<String, &RawValue>()? {
+            fields.push((name, json.get().into()));
+        }
+        Ok(Fields(fields))
     }
 }
 

@@ -1,15 +1,14 @@
-//! What can be requested of the list, and the answers.
+//! What can be requested of the list.
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeSet;
-use alloc::sync::Arc;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::num::NonZeroU32;
 
-use crate::contract_net::ids::{BidId, Epoch, Money, TaskId};
-use crate::contract_net::ledger::Phase;
-use crate::contract_net::terms::Terms;
-use crate::task_market::{Entry, Text, Why};
+use crate::contract_net::ids::{AgentId, BidId, Epoch, Money, TaskId};
+use crate::contract_net::message::Bid;
+use crate::task_market::Text;
+use crate::task_market::server::{DEFAULT_KIND, Edit, Report, Status, Until};
 
 /// A request. Each one can be repeated without harm if its answer was lost.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -22,7 +21,14 @@ pub enum Request {
     /// Say that the agent is still working.
     Renew(Holding),
     /// Deliver a result.
-    Deliver(Holding, Text),
+    Deliver {
+        /// The award under which the agent has worked.
+        holding: Holding,
+        /// The result.
+        result: Text,
+        /// The attempt's output, cost and merge.
+        report: Option<Box<Report>>,
+    },
     /// Give a task back. Another agent gets it, unless this was the last attempt.
     GiveBack {
         /// What is given back.
@@ -31,12 +37,29 @@ pub enum Request {
         failed: bool,
         /// Why, for people and for the next agent.
         why: Text,
+        /// The attempt's output and cost, and whether the task should wait.
+        report: Option<Box<Report>>,
+    },
+    /// Post subtasks and release the task, which continues when they have ended.
+    Split {
+        /// The task that is split.
+        holding: Holding,
+        /// At least one subtask.
+        subtasks: Vec<Posting>,
+        /// What the next holder should know.
+        note: Text,
+        /// The attempt's output and cost.
+        report: Option<Box<Report>>,
     },
     /// Whoever has asked for work with this [call](Ask::call) is gone, and had no answer. It no longer waits. If its agent got
     /// a task and cannot know of it, another one gets it.
     HangUp(u64),
     /// Cancel a task, and with it all tasks that depend on it. Its agent confirms by giving it back.
     Cancel(TaskId),
+    /// Revive a failed or cancelled task, and those that failed because of it. If the task is only delayed, end its delay.
+    Retry(TaskId),
+    /// Change a task that is neither in progress nor done. The answer shows the changed task.
+    Edit(TaskId, Edit),
     /// Read a task.
     Read(TaskId),
     /// Read many tasks, in the order of their numbers.
@@ -45,6 +68,8 @@ pub enum Request {
         after: Option<TaskId>,
         /// How many.
         most: u32,
+        /// Only tasks with one of these statuses, unless this is empty.
+        only: Vec<Status>,
     },
     /// Wait until a task changes.
     Watch {
@@ -53,6 +78,118 @@ pub enum Request {
         /// How long to wait for a later one.
         seconds: u32,
     },
+    /// Read the head of a branch.
+    Head(Text),
+    /// Read what was learnt of the agents with higher numbers, as many as fit into an answer.
+    Profiles(Option<AgentId>),
+}
+
+/// A request with its time, which is the input of a [`TaskServer`](super::TaskServer). A host without a clock uses
+/// `request.into()`, and any other one [`Request::at`].
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct Dated {
+    /// The request.
+    pub request: Request,
+    /// The time in milliseconds since 1970, or 0 if it is unknown. It dates attempts, and no guarantee depends on it.
+    pub now: u64,
+}
+
+impl From<Request> for Dated {
+    fn from(request: Request) -> Self {
+        request.at(0)
+    }
+}
+
+impl Request {
+    /// Adds the time of the request, in milliseconds since 1970.
+    pub fn at(self, now: u64) -> Dated {
+        Dated { request: self, now }
+    }
+
+    /// Adds these tasks, or none of them if one is refused.
+    pub fn post(tasks: impl IntoIterator<Item = Posting>) -> Self {
+        Self::Post(tasks.into_iter().collect())
+    }
+
+    /// Asks for work.
+    pub fn ask(ask: Ask) -> Self {
+        Self::Ask(ask)
+    }
+
+    /// Renews a lease.
+    pub fn renew(holding: Holding) -> Self {
+        Self::Renew(holding)
+    }
+
+    /// Delivers a result.
+    pub fn deliver(holding: Holding, result: impl Into<Text>) -> Self {
+        Self::Deliver { holding, result: result.into(), report: None }
+    }
+
+    /// Gives a task back after a failed attempt.
+    pub fn fail(holding: Holding, why: impl Into<Text>) -> Self {
+        Self::GiveBack { holding, failed: true, why: why.into(), report: None }
+    }
+
+    /// Gives a task back without using an attempt.
+    pub fn decline(holding: Holding, why: impl Into<Text>) -> Self {
+        Self::GiveBack { holding, failed: false, why: why.into(), report: None }
+    }
+
+    /// Says that the caller with this [call](Ask::call) has gone without its answer.
+    pub fn hang_up(call: u64) -> Self {
+        Self::HangUp(call)
+    }
+
+    /// Cancels a task and its subtasks.
+    pub fn cancel(task: TaskId) -> Self {
+        Self::Cancel(task)
+    }
+
+    /// Reads a task.
+    pub fn read(task: TaskId) -> Self {
+        Self::Read(task)
+    }
+
+    /// Reads up to `most` tasks with numbers above `after`.
+    pub fn list(after: Option<TaskId>, most: u32) -> Self {
+        Self::List { after, most, only: Vec::new() }
+    }
+
+    /// Waits for a change after version `since` of the list.
+    pub fn watch(since: u64, seconds: u32) -> Self {
+        Self::Watch { since, seconds }
+    }
+
+    /// Revives a task: see [`Request::Retry`].
+    pub fn retry(task: TaskId) -> Self {
+        Self::Retry(task)
+    }
+
+    /// Changes a task: see [`Request::Edit`].
+    pub fn edit(task: TaskId, edit: Edit) -> Self {
+        Self::Edit(task, edit)
+    }
+
+    /// Posts subtasks: see [`Request::Split`].
+    pub fn split(
+        holding: Holding,
+        subtasks: impl IntoIterator<Item = Posting>,
+        note: impl Into<Text>,
+    ) -> Self {
+        Self::Split { holding, subtasks: subtasks.into_iter().collect(), note: note.into(), report: None }
+    }
+
+    /// Reads the head of a branch.
+    pub fn head(branch: impl Into<Text>) -> Self {
+        Self::Head(branch.into())
+    }
+
+    /// Reads what was learnt of the agents with numbers above `after`.
+    pub fn profiles(after: Option<AgentId>) -> Self {
+        Self::Profiles(after)
+    }
 }
 
 /// A task as somebody posts it.
@@ -77,6 +214,10 @@ pub struct Posting {
     pub seconds: Option<NonZeroU32>,
     /// A name that no other task in the list has. Posting it again changes nothing.
     pub key: Option<Text>,
+    /// Tasks with a higher priority are awarded first.
+    pub priority: i32,
+    /// The kind of task, for which agents can [bid](Ask::bids).
+    pub kind: Text,
 }
 
 impl Posting {
@@ -92,6 +233,8 @@ impl Posting {
             attempts: NonZeroU32::MIN.saturating_add(4),
             seconds: None,
             key: None,
+            priority: 0,
+            kind: DEFAULT_KIND.into(),
         }
     }
 }
@@ -125,6 +268,11 @@ pub struct Ask {
     /// A random number for this call, if it may be [hung up](Request::HangUp). An agent that repeats its request makes another
     /// call.
     pub call: Option<u64>,
+    /// Ends the wait early when no work is to be expected.
+    pub until: Option<Until>,
+    /// A bid for each kind of task. Other kinds get this request's cost, and all bids its identifier. The match is in
+    /// percent and the time in milliseconds; 0 means that the agent doesn't say.
+    pub bids: BTreeMap<Text, Bid>,
 }
 
 impl Ask {
@@ -134,8 +282,17 @@ impl Ask {
 
     /// An agent that works on one task at a time, for nothing, and doesn't wait.
     pub fn new(agent: &str, id: u64) -> Self {
-        let (can, cost, capacity) = (BTreeSet::new(), Money::default(), NonZeroU32::MIN);
-        Self { agent: agent.into(), id: BidId::new(id), can, cost, capacity, seconds: 0, call: None }
+        Self {
+            agent: agent.into(),
+            id: BidId::new(id),
+            can: BTreeSet::new(),
+            cost: Money::default(),
+            capacity: NonZeroU32::MIN,
+            seconds: 0,
+            call: None,
+            until: None,
+            bids: BTreeMap::new(),
+        }
     }
 }
 
@@ -149,175 +306,4 @@ pub struct Holding {
     pub task: TaskId,
     /// The award. Each one has a higher number than those before.
     pub epoch: Epoch,
-}
-
-/// An answer.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
-pub enum Answer {
-    /// The numbers of the tasks that were posted, in the same order.
-    Posted(Vec<TaskId>),
-    /// The agent gets this task.
-    Work(Box<Work>),
-    /// There is nothing to do for this agent now.
-    NoWork,
-    /// An agent of this name already works on as many tasks as it can.
-    Busy(Vec<Work>),
-    /// The task still belongs to the agent, and its lease begins again.
-    Renewed,
-    /// The result counts. It is paid once, also if it is delivered again.
-    Accepted {
-        /// The price.
-        paid: Money,
-    },
-    /// The task no longer belongs to the agent.
-    GivenBack,
-    /// The caller no longer waits.
-    HungUp,
-    /// The task is cancelled.
-    Cancelled,
-    /// A task.
-    Task(Box<View>),
-    /// Several tasks.
-    Tasks {
-        /// The tasks.
-        tasks: Vec<View>,
-        /// The last change that they include. Watch from here.
-        version: u64,
-        /// How many tasks in the whole list have not ended.
-        unfinished: usize,
-        /// The task with the highest number in the whole list.
-        last: Option<TaskId>,
-    },
-    /// Nothing has changed.
-    Refused(Refusal),
-}
-
-/// A task for an agent.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct Work {
-    /// The task.
-    pub task: TaskId,
-    /// The award. Say it when you renew or deliver.
-    pub epoch: Epoch,
-    /// What the agent will be paid.
-    pub price: Money,
-    /// What is to be done.
-    pub entry: Arc<Entry>,
-    /// The results of the tasks that had to be done first.
-    pub results: Vec<(TaskId, Text)>,
-}
-
-/// A task, as everybody can see it.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct View {
-    /// The task.
-    pub task: TaskId,
-    /// What is to be done, and the result.
-    pub entry: Arc<Entry>,
-    /// Its state.
-    pub phase: Phase,
-    /// The latest award.
-    pub epoch: Epoch,
-    /// The number of this attempt.
-    pub attempts: u32,
-    /// What it needs, and how often it is tried.
-    pub terms: Terms,
-    /// The agent of the latest award.
-    pub agent: Option<Text>,
-    /// The price of the latest award.
-    pub price: Money,
-    /// Why nobody works on it yet.
-    pub why: Option<Why>,
-}
-
-/// Why nothing was changed, and what to do.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, thiserror::Error)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
-pub enum Refusal {
-    /// No task has this number.
-    #[error("task {0} does not exist; perhaps it ended long ago")]
-    UnknownTask(TaskId),
-    /// The task depends on one that is unknown.
-    #[error("`{title}` depends on task {}, which does not exist. Post that first; or if it ended long ago, leave it out", .after.describe())]
-    UnknownDependency {
-        /// The task that was posted.
-        title: Text,
-        /// What it depends on.
-        after: TaskRef,
-    },
-    /// The task depends on one that has failed.
-    #[error("`{title}` depends on task {after}, which ended without a result")]
-    FailedDependency {
-        /// The task that was posted.
-        title: Text,
-        /// What it depends on.
-        after: TaskId,
-    },
-    /// The award is over.
-    #[error(
-        "task {task} no longer belongs to `{agent}` under token {epoch}: it is {}. Nothing was changed: stop working on it, {}and ask for other work",
-        describe_state(*.phase),
-        if *.phase == Phase::Cancelled { "then give it back so that others can change what it touches, " } else { "" }
-    )]
-    Over {
-        /// The agent.
-        agent: Text,
-        /// The task.
-        task: TaskId,
-        /// The award that the agent named.
-        epoch: Epoch,
-        /// The state of the task.
-        phase: Phase,
-    },
-    /// The task has ended.
-    #[error("task {task} is already {}", describe_state(*.phase))]
-    Ended {
-        /// The task.
-        task: TaskId,
-        /// How.
-        phase: Phase,
-    },
-    /// The text is too long.
-    #[error(
-        "{bytes} bytes are too many: a task and its result may have {most} each. Store the data elsewhere, and say where"
-    )]
-    TooLong {
-        /// Its length.
-        bytes: usize,
-        /// How long it may be.
-        most: usize,
-    },
-    /// The list is full.
-    #[error(
-        "the list may have {0} tasks, including those that have ended: wait until some expire, or keep them for a shorter time"
-    )]
-    Full(usize),
-    /// The ledger can only tell so many capabilities apart.
-    #[error("the tasks in the list may need {0} different capabilities: use fewer names")]
-    TooManyCapabilities(u8),
-    /// With this pricing, an agent that is alone could ask for any price.
-    #[error("`{0}` needs a price limit, because this server pays the second price")]
-    NeedsLimit(Text),
-}
-
-impl TaskRef {
-    fn describe(&self) -> Text {
-        match self {
-            Self::Number(task) => alloc::format!("{task}").into(),
-            Self::Key(key) => alloc::format!("`{key}`").into(),
-        }
-    }
-}
-
-/// The state of a task that a request may not change, in the words of the task list.
-fn describe_state(phase: Phase) -> alloc::string::String {
-    match phase {
-        Phase::Waiting { .. } | Phase::Bidding => "not in progress".into(),
-        Phase::Awarded => "in progress under another name or token".into(),
-        Phase::Done | Phase::Cancelled => alloc::format!("{phase}"),
-        Phase::Unallocated(reason) => alloc::format!("marked as failed ({reason})"),
-    }
 }

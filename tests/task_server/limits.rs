@@ -1,15 +1,16 @@
 //! The limits on bytes: what the model `task-server` leaves out.
 
+use std::assert_matches;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
 use althing::Event;
 use althing::contract_net::TaskId;
-use althing::task_market::server::{Exceeded, Limits, Options, Purpose, State};
-use althing::task_market::{Answer, Ask, Config, Posting, Refusal, Request, Text, Timer};
+use althing::task_market::server::{Limits, Options, Purpose, State};
+use althing::task_market::{Answer, Ask, Config, Posting, Refusal, Request, Text};
 
 use super::encoding::{assert_reversible, bytes};
-use super::server::{Server, holding};
+use super::server::{Server, holding, refusal};
 
 const LIMIT: u64 = 100_000;
 const LONGEST: usize = 30_000;
@@ -34,18 +35,14 @@ fn ask(agent: &str, id: u64, seconds: u32) -> Request {
     Request::Ask(Ask { seconds, capacity: NonZeroU32::MAX, ..Ask::new(agent, id) })
 }
 
-fn exceeded(server: &mut Server, request: Request) -> Option<Exceeded> {
+fn refused(server: &mut Server, request: Request) -> Option<Refusal> {
     let answer = server.request(request);
     assert_reversible(&answer);
-    assert_eq!(
-        answer.exceeded().is_some(),
-        matches!(answer.clone().into(), Answer::Refused(Refusal::Full(_)))
-    );
-    answer.exceeded()
+    refusal(answer)
 }
 
 fn patience_timers(server: &Server) -> usize {
-    server.timers.iter().filter(|timer| matches!(timer.purpose(), Purpose::List(Timer::Patience(..)))).count()
+    server.timers.iter().filter(|timer| matches!(timer.purpose(), Purpose::Patience(..))).count()
 }
 
 #[test]
@@ -53,28 +50,30 @@ fn a_full_list_refuses_only_new_tasks() {
     for mut server in
         [Server::start(limited(LIMIT, 0, false), State::default()), Server::new(limited(LIMIT, 0, false))]
     {
-        (1..=4).for_each(|key| assert_eq!(exceeded(&mut server, large(key)), None));
+        (1..=4).for_each(|key| assert_eq!(refused(&mut server, large(key)), None));
         let several = Request::Post(vec![Posting::new("", ""); 6]);
-        assert_eq!([large(5), several].map(|post| exceeded(&mut server, post)), [Some(Exceeded::Bytes); 2]);
+        for post in [large(5), several] {
+            assert_matches!(refused(&mut server, post), Some(Refusal::NoRoomForTasks(_)));
+        }
         assert_eq!(server.tasks(), [1, 2, 3, 4]);
         for task in 1..=4 {
-            assert!(matches!(server.request(ask("ada", task, 0)).into(), Answer::Work(_)));
+            assert!(matches!(server.request(ask("ada", task, 0)), Answer::Work(_)));
             assert!(matches!(
-                server.request(Request::Deliver(holding("ada", task), long())).into(),
+                server.request(Request::deliver(holding("ada", task), long())),
                 Answer::Accepted { .. }
             ));
         }
         assert!(server.machine.usage().total() > 2 * LIMIT);
-        assert_eq!(Answer::from(server.request(large(2))), Answer::Posted(vec![TaskId::new(2)]));
+        assert_matches!(server.request(large(2)), Answer::Posted { tasks, .. } if tasks == [TaskId::new(2)]);
         server.tidy();
-        assert_eq!(exceeded(&mut server, large(5)), None);
+        assert_eq!(refused(&mut server, large(5)), None);
     }
 }
 
 #[test]
 fn a_list_above_a_lowered_limit_opens_and_drains() {
     let mut server = Server::new(limited(100 * LIMIT, 9, false));
-    (1..=50).for_each(|key| assert_eq!(exceeded(&mut server, large(key)), None));
+    (1..=50).for_each(|key| assert_eq!(refused(&mut server, large(key)), None));
     (1..=9).for_each(|id| drop(server.request(ask("ada", id, 0))));
     let stored: State = postcard::from_bytes(&bytes(server.machine.state())).expect("it was just encoded");
     let before = server.machine.usage().total();
@@ -82,9 +81,9 @@ fn a_list_above_a_lowered_limit_opens_and_drains() {
     let mut server = Server::start(limited(LIMIT, 0, false), stored);
     assert_eq!(server.machine.usage().total(), before);
     for task in 1..=50 {
-        assert!(task <= 9 || matches!(server.request(ask("bob", task, 0)).into(), Answer::Work(_)));
-        let deliver = Request::Deliver(holding(if task <= 9 { "ada" } else { "bob" }, task), "done".into());
-        assert!(matches!(server.request(deliver).into(), Answer::Accepted { .. }));
+        assert!(task <= 9 || matches!(server.request(ask("bob", task, 0)), Answer::Work(_)));
+        let deliver = Request::deliver(holding(if task <= 9 { "ada" } else { "bob" }, task), "done");
+        assert!(matches!(server.request(deliver), Answer::Accepted { .. }));
     }
     server.tidy();
     assert_eq!(
@@ -113,7 +112,7 @@ fn awards_wait_for_room_and_resume_when_results_expire() {
         let mut server = Server::new(limited(LIMIT, 0, windows));
         let close_window = |server: &mut Server| {
             if windows {
-                server.expire(server.timer(|purpose| purpose == Purpose::List(Timer::Window)));
+                server.expire(server.timer(|purpose| purpose == Purpose::Window));
             }
         };
         server.request(Request::Post(vec![Posting::new("", ""); 6]));
@@ -123,9 +122,9 @@ fn awards_wait_for_room_and_resume_when_results_expire() {
             (1..=6).filter(|task| server.machine.lease(TaskId::new(*task)).is_some()).collect();
         assert_eq!(held.len(), 4);
         held.into_iter()
-            .for_each(|task| drop(server.request(Request::Deliver(holding("ada", task), long()))));
+            .for_each(|task| drop(server.request(Request::deliver(holding("ada", task), long()))));
         assert!(server.machine.usage().is_paused);
-        assert_eq!(exceeded(&mut server, ask("bob", 1, 0)), Some(Exceeded::Results));
+        assert_matches!(refused(&mut server, ask("bob", 1, 0)), Some(Refusal::NoRoomForResult(_)));
         assert_eq!(server.machine.asking().count(), 1);
         server.tidy();
         close_window(&mut server);
@@ -139,7 +138,7 @@ fn without_an_open_task_there_is_no_work_even_while_awards_wait() {
     server.post(None);
     server.request(ask("ada", 1, 0));
     assert!(server.machine.usage().is_paused);
-    assert_eq!(Answer::from(server.request(ask("bob", 1, 0))), Answer::NoWork);
+    assert_eq!(server.request(ask("bob", 1, 0)), Answer::NoWork);
 }
 
 #[test]
@@ -148,7 +147,7 @@ fn a_full_list_keeps_the_beginning_of_a_long_note() {
     server.request(Request::Post(vec![Posting::new("", ""); 2]));
     (1..=2).for_each(|id| drop(server.request(ask("ada", id, 0))));
     let notes = [1, 2].map(|task| {
-        server.request(Request::GiveBack { holding: holding("ada", task), failed: true, why: long() });
+        server.request(Request::fail(holding("ada", task), long()));
         server.machine.state().list().entry(TaskId::new(task)).and_then(|entry| entry.note.clone())
     });
     assert_eq!(notes, [Some(long()), Some(format!("{}…", "é".repeat(126)).into())]);
@@ -157,18 +156,17 @@ fn a_full_list_keeps_the_beginning_of_a_long_note() {
 #[test]
 fn agents_beyond_their_limit_are_refused_until_others_have_left() {
     let mut server = Server::new(limited(LIMIT, 0, false));
-    let joined = (10..99).take_while(|name| exceeded(&mut server, ask(&name.to_string(), 1, 0)).is_none());
+    let joined = (10..99).take_while(|name| refused(&mut server, ask(&name.to_string(), 1, 0)).is_none());
     assert_eq!(joined.count(), 16);
     let more = Request::Ask(Ask { can: ["rust".into()].into(), ..Ask::new("10", 1) });
-    assert_eq!(exceeded(&mut server, more.clone()), Some(Exceeded::Agents));
+    assert_matches!(refused(&mut server, more.clone()), Some(Refusal::NoRoomForAgent(_)));
 
     let mut server = server.restart(limited(LIMIT / 2, 0, false));
-    assert_eq!(exceeded(&mut server, ask("10", 2, 0)), None, "a known agent may always ask");
-    let presence =
-        server.timers.iter().filter(|it| matches!(it.purpose(), Purpose::List(Timer::Presence(_))));
+    assert_eq!(refused(&mut server, ask("10", 2, 0)), None, "a known agent may always ask");
+    let presence = server.timers.iter().filter(|it| matches!(it.purpose(), Purpose::Presence(_)));
     presence.copied().collect::<Vec<_>>().into_iter().for_each(|timer| server.expire(timer));
     server.tidy();
-    assert_eq!((server.machine.usage().total(), exceeded(&mut server, more)), (0, None));
+    assert_eq!((server.machine.usage().total(), refused(&mut server, more)), (0, None));
 }
 
 #[test]
@@ -177,7 +175,7 @@ fn requests_wait_only_within_the_limit_and_leave_no_timers() {
     for request in [|id| ask("ada", id, 9), watch] {
         let mut server = Server::new(limited(LIMIT, 0, false));
         (1..=24).for_each(|id| assert_eq!(server.step(Event::Input((id, request(id).into()))), None));
-        assert_eq!(exceeded(&mut server, request(25)), Some(Exceeded::Waiting));
+        assert_matches!(refused(&mut server, request(25)), Some(Refusal::NoRoomToWait(_)));
         assert_eq!(patience_timers(&server), 24);
         server.request(Request::Post(vec![Posting::new("", "")]));
         assert_eq!(patience_timers(&server), server.machine.asking().count());
@@ -189,7 +187,7 @@ fn repeated_and_abandoned_requests_leave_nothing() {
     let mut server = Server::new(limited(LIMIT, 0, false));
     for call in 1..100 {
         let ask = Request::Ask(Ask { seconds: 9, call: Some(call), ..Ask::new("ada", 1) });
-        assert_eq!(server.step(Event::Input((call, ask.into()))).and_then(|answer| answer.exceeded()), None);
+        assert_eq!(server.step(Event::Input((call, ask.into()))).and_then(refusal), None);
         assert_eq!(patience_timers(&server), 1);
         if call % 3 == 0 {
             server.request(Request::HangUp(call));

@@ -1,14 +1,14 @@
-//! A list of version 1 migrates before it serves, and what servers of release 0.10.0 send still decodes.
+//! A list of version 1 migrates before it serves.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
 
+use althing::Durable;
 use althing::contract_net::award::Pricing;
 use althing::contract_net::ledger::Phase;
 use althing::contract_net::{Epoch, TaskId};
 use althing::task_market::server::{Change, Options, Request, State, VERSION, Write};
 use althing::task_market::{Answer, Ask, Holding, Posting, TaskList};
-use althing::{Durable, NodeId, NodeSet};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
@@ -34,7 +34,7 @@ fn migrated_while_ada_works() -> Server {
 }
 
 fn ask(server: &mut Server, agent: &str) -> Option<Holding> {
-    let Answer::Work(work) = server.request(Request::ask(Ask::new(agent, 1))).answer else { return None };
+    let Answer::Work(work) = server.request(Request::ask(Ask::new(agent, 1))) else { return None };
     Some(Holding { agent: agent.into(), task: work.task, epoch: work.epoch })
 }
 
@@ -85,7 +85,7 @@ fn a_migration_keeps_the_list_and_its_awards_wherever_a_crash_interrupts_it() {
                 let tenure = known.tenure().expect("it is awarded");
                 let agent = old.list().name_of(tenure.agent).expect("it has joined").clone();
                 let answer = server.request(Request::renew(Holding { agent, task, epoch: tenure.epoch }));
-                assert_eq!(answer.lease(), Some(lease), "seed {seed}");
+                assert_eq!(answer, Answer::Renewed { lease }, "seed {seed}");
                 held_tasks += 1;
             }
         }
@@ -113,25 +113,10 @@ fn declining_a_task_of_version_1_uses_no_attempt() {
 #[test]
 fn the_first_request_may_have_priorities() {
     for (mut server, urgent) in [(Server::new(with_lease(2)), 2), (migrated_while_ada_works(), 4)] {
-        let mut post = Request::post(vec![Posting::new("", ""); 2]);
-        post.more.priorities = vec![0, 1];
-        assert_eq!(server.request(post).more.rejection, None);
+        let post = Request::post([0, 1].map(|priority| Posting { priority, ..Posting::new("", "") }));
+        assert!(matches!(server.request(post), Answer::Posted { .. }));
         assert_eq!(ask(&mut server, "bob"), Some(holding("bob", urgent)));
     }
-}
-
-#[test]
-fn a_request_with_the_announcement_of_release_0_10_0_is_served_in_version_2() {
-    // A record begins with the number of its fields.
-    let announcement = (4_u8, NodeId::default(), 3_u32, NodeSet::first(3), with_lease(2).policy());
-    let sent = bytes(&(Request::read(TaskId::new(1)).request, 2_u8, Some(announcement), 7_u64));
-    let request: Request = postcard::from_bytes(&sent).expect("it can be decoded");
-    assert_eq!(request.more.now, 7);
-
-    let answer = migrated_while_ada_works().request(request);
-    assert!(matches!(answer.answer, Answer::Task(_)));
-    assert_eq!(answer.version(), VERSION);
-    assert_reversible(&answer);
 }
 
 #[test]

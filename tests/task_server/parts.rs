@@ -1,7 +1,6 @@
 //! A list is cut into parts, and put together again.
 
 use althing::Durable;
-use althing::task_market::TaskList;
 
 use super::*;
 
@@ -26,18 +25,18 @@ fn a_long_list_travels_in_parts() {
             server.deliver("ada", &work, "done");
         }
     }
-    server.expire(|timer| *timer == Timer::Tidy);
-    let list = server.market.state().list().clone();
-    assert!((2_300..2_500).contains(&list.ledger().tasks().count()), "some are forgotten");
+    server.expire(|timer| *timer == Purpose::Tidy);
+    let state = server.market.durable();
+    assert!((2_300..2_500).contains(&state.list().ledger().tasks().count()), "some are forgotten");
 
-    let (mut copy, mut part, mut parts) = (TaskList::default(), list.part_after(None), 0);
+    let (mut copy, mut part, mut parts) = (State::default(), state.part_after(None), 0);
     while let Some(next) = part {
         let text = serde_json::to_string(&next).expect("it serialises");
         copy.add_part(serde_json::from_str(&text).expect("it deserialises"));
-        (part, parts) = (list.part_after(Some(&next)), parts + 1);
+        (part, parts) = (state.part_after(Some(&next)), parts + 1);
     }
     assert_eq!(parts, 3);
-    assert_eq!(copy, list);
+    assert_eq!(copy, state);
 }
 
 /// Otherwise, a part with long texts would not fit into a message.
@@ -47,11 +46,11 @@ fn a_part_ends_after_about_a_megabyte() {
     for _ in 0..30 {
         server.post(Posting::new("Test", &"x".repeat(100_000)));
     }
-    let list = server.market.state().list().clone();
-    let (mut part, mut sizes) = (list.part_after(None), Vec::new());
+    let state = server.market.durable();
+    let (mut part, mut sizes) = (state.part_after(None), Vec::new());
     while let Some(next) = part {
-        sizes.push(next.ledger().tasks().count());
-        part = list.part_after(Some(&next));
+        sizes.push(next.list().ledger().tasks().count());
+        part = state.part_after(Some(&next));
     }
     assert_eq!(sizes, [11, 11, 8]);
 }

@@ -10,7 +10,7 @@ fn an_agent_that_is_too_expensive_does_not_hold_up_a_second_attempt() {
     let task = server.post(Posting { limit: Some(Money::new(5)), ..Posting::new("cheap", "") });
     server.work(at_cost("ada", 1, 0));
     server.ask(Request::Ask(at_cost("bob", 9, 60)));
-    server.expire(|timer| matches!(timer, Timer::Lease(..)));
+    server.expire(|timer| matches!(timer, Purpose::Lease(..)));
     assert_eq!(server.work(at_cost("ada", 1, 0)).task, task);
 }
 
@@ -21,7 +21,7 @@ fn a_window_looks_past_tasks_that_have_to_wait() {
     let last = server.post(Posting::new("free", ""));
     let [_, second] = ["ada", "bob"].map(|agent| {
         let request = server.ask(Request::Ask(at_cost(agent, 1, 60)));
-        server.expire(|timer| *timer == Timer::Window);
+        server.expire(|timer| *timer == Purpose::Window);
         server.answer(request)
     });
     assert!(matches!(&second, Some(Answer::Work(work)) if work.task == last), "{second:?}");
@@ -57,7 +57,7 @@ fn list_with(rules: Reserving) -> impl FnMut(Request) -> Answer {
         number += 1;
         let mut out = Outbox::new();
         server.step(Event::Input((number, request.into())), &mut out);
-        let answer = |op| if let Op::Output((_, answer)) = op { Some(Answer::from(answer)) } else { None };
+        let answer = |op| if let Op::Output((_, answer)) = op { Some(answer) } else { None };
         out.drain().find_map(answer).expect("there is an answer")
     }
 }
@@ -84,7 +84,7 @@ proptest::proptest! {
             if act < 2 {
                 let limit = Some(Money::new(money));
                 let posting = Posting { needs: set(skills), touches: set(things), limit, ..Posting::new("", "") };
-                let Answer::Posted(tasks) = send(Request::Post(vec![posting.clone()])) else { panic!("it is refused") };
+                let Answer::Posted { tasks, .. } = send(Request::Post(vec![posting.clone()])) else { panic!("it is refused") };
                 open.push(Open { task: tasks[0], posting, may_reserve: false });
             } else if act < 4 {
                 let ask = Ask { can: set(skills), ..at_cost(&number.to_string(), money, 0) };
@@ -112,7 +112,7 @@ proptest::proptest! {
                 }
             } else if !held.is_empty() {
                 let (award, ended) = held.remove(usize::from(things) % held.len());
-                send(Request::Deliver(award, "".into()));
+                send(Request::deliver(award, ""));
                 for open in &mut open {
                     open.may_reserve |= reserves && overlap(&open.posting, &ended);
                 }

@@ -32,35 +32,35 @@ fn restore(backup: &State, first_token: u64) -> Server {
 }
 
 fn post(server: &mut Server, posting: Posting) -> u64 {
-    match server.request(Request::Post(vec![posting])).into() {
-        Answer::Posted(tasks) => tasks[0].get(),
+    match server.request(Request::Post(vec![posting])) {
+        Answer::Posted { tasks, .. } => tasks[0].get(),
         other => panic!("{other:?}"),
     }
 }
 
 fn take(server: &mut Server, agent: &str) -> Holding {
-    match server.request(Request::Ask(Ask { cost: Money::new(3), ..Ask::new(agent, 1) })).into() {
+    match server.request(Request::Ask(Ask { cost: Money::new(3), ..Ask::new(agent, 1) })) {
         Answer::Work(work) => Holding { agent: agent.into(), task: work.task, epoch: work.epoch },
         other => panic!("{other:?}"),
     }
 }
 
 fn read(server: &mut Server, task: u64) -> View {
-    match server.request(Request::Read(TaskId::new(task))).into() {
-        Answer::Task(view) => *view,
+    match server.request(Request::Read(TaskId::new(task))) {
+        Answer::Task { view, .. } => *view,
         other => panic!("{other:?}"),
     }
 }
 
 fn give_back(holding: &Holding) -> Request {
-    Request::GiveBack { holding: holding.clone(), failed: true, why: "no".into() }
+    Request::fail(holding.clone(), "no")
 }
 
 fn assert_refused(server: &mut Server, holding: &Holding) {
     let before = server.machine.state().clone();
-    let deliver = Request::Deliver(holding.clone(), "late".into());
+    let deliver = Request::deliver(holding.clone(), "late");
     for request in [Request::Renew(holding.clone()), deliver, give_back(holding)] {
-        let answer = server.request(request).into();
+        let answer = server.request(request);
         assert!(
             matches!(answer, Answer::Refused(Refusal::Over { .. } | Refusal::UnknownTask(_))),
             "{answer:?}"
@@ -84,9 +84,9 @@ fn no_token_of_the_lost_list_counts() {
         let new = ["bob", "ada", "eve"].map(|agent| take(&mut server, agent));
         assert_eq!(new.each_ref().map(|holding| holding.epoch.get()), [NOW; 3]);
         tokens.iter().for_each(|token| assert_refused(&mut server, token));
-        let answer = server.request(Request::Deliver(new[0].clone(), "done".into()));
-        assert_eq!(Answer::from(answer), Answer::Accepted { paid: Money::new(3) });
-        assert_eq!(Answer::from(server.request(give_back(&new[1]))), Answer::GivenBack);
+        let answer = server.request(Request::deliver(new[0].clone(), "done"));
+        assert_eq!(answer, Answer::Accepted { paid: Money::new(3) });
+        assert_eq!(server.request(give_back(&new[1])), Answer::GivenBack);
         assert_eq!(take(&mut server, "ada").epoch.get(), NOW + 1);
     }
 }
@@ -119,14 +119,14 @@ fn keys_results_payments_and_dependencies_are_kept() {
     let first = Posting { key: Some("first".into()), ..Posting::new("", "") };
     post(&mut lost, first.clone());
     post(&mut lost, Posting { after: vec![TaskRef::Key("first".into())], ..Posting::new("", "") });
-    let deliver = Request::Deliver(take(&mut lost, "ada"), "done".into());
+    let deliver = Request::deliver(take(&mut lost, "ada"), "done");
     lost.request(deliver.clone());
 
     let mut server = restore(lost.machine.state(), NOW);
     assert_eq!(server.machine.state().list().ledger(), lost.machine.state().list().ledger());
     assert_eq!(post(&mut server, first), 1);
-    assert_eq!(Answer::from(server.request(deliver)), Answer::Accepted { paid: Money::new(3) });
-    let Answer::Work(work) = server.request(Request::Ask(Ask::new("bob", 1))).into() else { panic!() };
+    assert_eq!(server.request(deliver), Answer::Accepted { paid: Money::new(3) });
+    let Answer::Work(work) = server.request(Request::Ask(Ask::new("bob", 1))) else { panic!() };
     assert_eq!(work.results, [(TaskId::new(1), "done".into())]);
 }
 
@@ -159,7 +159,7 @@ fn a_watcher_of_any_lost_list_hears_of_every_task() {
         let versions = backup.list().version()..=lost.machine.state().list().version();
         lost = restore(&backup, time);
         for since in versions {
-            let answer = lost.request(Request::Watch { since, seconds: 0 }).into();
+            let answer = lost.request(Request::Watch { since, seconds: 0 });
             let Answer::Tasks { tasks, .. } = answer else { panic!("{answer:?}") };
             assert_eq!(Vec::from_iter(tasks.iter().map(|view| view.phase)), [Phase::Bidding; 3]);
         }
@@ -176,7 +176,7 @@ fn a_new_list_with_a_later_first_token_refuses_the_results_of_an_earlier_one() {
         assert_eq!(holding.epoch.get(), first_token.max(1));
 
         for old in &earlier {
-            let answer = server.request(Request::Deliver(old.clone(), "of other work".into())).into();
+            let answer = server.request(Request::deliver(old.clone(), "of other work"));
             assert!(matches!(answer, Answer::Refused(Refusal::Over { .. })), "{answer:?}");
         }
         earlier.push(holding);

@@ -5,7 +5,7 @@ use std::num::NonZeroU32;
 use althing::contract_net::award::Pricing;
 use althing::contract_net::ledger::UnallocatedReason;
 use althing::contract_net::{Phase, TaskId};
-use althing::task_market::server::{Action, Edit};
+use althing::task_market::server::Edit;
 use althing::task_market::{Answer, Ask, Holding, Posting, Request, TaskRef};
 
 use super::server::{Server, options};
@@ -28,12 +28,12 @@ fn phase(server: &Server, task: TaskId) -> Phase {
 fn fail(server: &mut Server, limit: u32, requests: &mut u64) -> u32 {
     for failures in 0..limit {
         *requests += 1;
-        let Answer::Work(work) = server.request(Request::Ask(Ask::new("ada", *requests))).into() else {
+        let Answer::Work(work) = server.request(Request::Ask(Ask::new("ada", *requests))) else {
             return failures;
         };
 
         let holding = Holding { agent: "ada".into(), task: work.task, epoch: work.epoch };
-        server.request(Request::GiveBack { holding, failed: true, why: "no".into() });
+        server.request(Request::fail(holding, "no"));
     }
     limit
 }
@@ -48,11 +48,11 @@ fn a_retry_renews_the_attempts_only_if_all_were_used() {
 
             fail(&mut server, used, &mut requests);
             server.request(Request::Cancel(FIRST));
-            server.request(Action::Retry(FIRST));
+            server.request(Request::Retry(FIRST));
             assert_eq!(fail(&mut server, 99, &mut requests), attempts - used);
 
             for _ in 0..2 {
-                server.request(Action::Retry(FIRST));
+                server.request(Request::Retry(FIRST));
                 assert_eq!(fail(&mut server, 99, &mut requests), attempts);
             }
         }
@@ -67,10 +67,10 @@ fn a_task_is_revived_only_with_its_last_failed_dependency() {
     server.request(Request::Cancel(FIRST));
     server.request(Request::Cancel(SECOND));
 
-    server.request(Action::Retry(FIRST));
+    server.request(Request::Retry(FIRST));
     assert_eq!(phase(&server, THIRD), Phase::Unallocated(UnallocatedReason::Dependency(SECOND)));
 
-    server.request(Action::Retry(SECOND));
+    server.request(Request::Retry(SECOND));
     assert_eq!(phase(&server, THIRD), Phase::Waiting { on: 2 });
 }
 
@@ -83,7 +83,7 @@ fn a_new_dependency_holds_a_task_back_but_does_not_revive_it() {
         let mut edit = Edit::default();
         edit.after = Some(vec![TaskRef::Number(FIRST)]);
 
-        assert_eq!(server.request(Action::Edit(task, edit)).more.rejection, None);
+        assert!(matches!(server.request(Request::Edit(task, edit)), Answer::Task { .. }));
         assert_eq!(phase(&server, task), expected);
     }
 }

@@ -114,7 +114,7 @@ fn are_kept_apart(one: &BTreeSet<String>, other: &BTreeSet<String>) -> bool {
     };
     server.request(Request::Post(vec![task(one), task(other)]));
     server.request(Request::Ask(Ask::new("ada", 1)));
-    Answer::from(server.request(Request::Ask(Ask::new("bob", 1)))) == Answer::NoWork
+    server.request(Request::Ask(Ask::new("bob", 1))) == Answer::NoWork
 }
 
 proptest! {

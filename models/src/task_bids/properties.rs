@@ -6,7 +6,7 @@ use althing::contract_net::ledger::{Command, Phase};
 use althing::contract_net::{AgentId, TaskId};
 use althing::observe::{Cause, Step};
 use althing::task_market::server::{Attempt, Details, Outcome, Purpose, Reason, State, Write};
-use althing::task_market::{self, Rules, TaskServer};
+use althing::task_market::{self, Answer, Rules, TaskServer};
 use althing::{Durable, Event, Op};
 
 use althing_check::{Cell, Cluster};
@@ -165,14 +165,15 @@ fn ends_in_time<R: Rules>(step: &Step<'_, TaskServer<R>>, may_go_back: bool) -> 
         Cause::Event(Event::Input((_, request)))
             if matches!(request.request, task_market::Request::Ask(_)) =>
         {
-            request.more.now
+            request.now
         }
         Cause::Event(_) | Cause::Restart => 0,
     };
     let latest = latest_time(step.after.state());
     let is_current = !may_go_back || latest > latest_time(step.disk);
     let now = now.max(if is_current { latest } else { latest.min(TIMES[1]) });
-    let is_reminder = |op: &Op<_>| matches!(op, Op::<TaskServer<R>>::Output((_, it)) if matches!(it.answer, task_market::Answer::Busy(_)));
+    let is_reminder =
+        |op: &Op<_>| matches!(op, Op::<TaskServer<R>>::Output((_, it)) if matches!(it, Answer::Busy(_)));
     step.crashed
         || step.performed.iter().any(is_reminder)
         || passed_over(step.after).all(|(task, _)| now < deadline(step.after.state(), task))
@@ -213,15 +214,13 @@ fn each_award<R: Rules>(
     step: &Step<'_, TaskServer<R>>,
     is_right: impl Fn(&State, TaskId, AgentId) -> bool,
 ) -> bool {
-    let is_award = |op: &Op<TaskServer<R>>| {
-        matches!(op, Op::Write(Write::List(task_market::Write::Command(Command::Award { .. }))))
-    };
+    let is_award = |op: &Op<TaskServer<R>>| matches!(op, Op::Write(Write::Command(Command::Award { .. })));
     let Some(last) = step.performed.iter().rposition(is_award) else { return true };
     let mut state = step.disk.clone();
     step.performed[..=last].iter().all(|op| {
         let Op::Write(write) = op else { return true };
         let mut is_fair = true;
-        if let Write::List(task_market::Write::Command(Command::Award { task, agent, .. })) = write {
+        if let Write::Command(Command::Award { task, agent, .. }) = write {
             is_fair = is_right(&state, *task, *agent);
         }
         state.apply(write);

@@ -2,8 +2,8 @@
 
 use althing::contract_net::ledger::Command;
 use althing::observe::{Cause, Step};
-use althing::task_market::server::{self, Change, Purpose};
-use althing::task_market::{Answer, Request, Rules, TaskServer, Timer, Write};
+use althing::task_market::server::{Change, Purpose, Write};
+use althing::task_market::{Answer, Request, Rules, TaskServer};
 use althing::{Event, Op};
 
 use super::Bounds;
@@ -34,8 +34,8 @@ pub(super) fn name<R: Rules>(step: &Step<'_, TaskServer<R>>) -> &'static str {
     let does = |is_wanted: fn(&Op<TaskServer<R>>) -> bool| step.performed.iter().any(is_wanted);
     let awards = does(|op| matches!(command(op), Some(Command::Award { .. })));
     let drops = does(|op| matches!(command(op), Some(Command::Leave { .. })));
-    let learns = does(|op| matches!(op, Op::Write(server::Write::Change(Change::Learn(..)))));
-    let gives_work = does(|op| matches!(op, Op::Output((_, it)) if matches!(it.answer, Answer::Work(_))));
+    let learns = does(|op| matches!(op, Op::Write(Write::Change(Change::Learn(..)))));
+    let gives_work = does(|op| matches!(op, Op::Output((_, it)) if matches!(it, Answer::Work(_))));
     let shrinks = |count: fn(&TaskServer<R>) -> usize| count(step.after) < count(step.before);
     match step.cause {
         Cause::Restart => "restart",
@@ -47,19 +47,17 @@ pub(super) fn name<R: Rules>(step: &Step<'_, TaskServer<R>>) -> &'static str {
             Request::Ask(_) if awards => "ask: awarded at once",
             Request::Ask(_) if gives_work => "ask: award repeated",
             Request::Ask(_) => "ask: waits",
-            Request::Deliver(..) if learns => "result: learnt",
+            Request::Deliver { .. } if learns => "result: learnt",
             Request::GiveBack { .. } if learns => "failure: learnt",
-            Request::Deliver(..) | Request::GiveBack { .. } => "report: nothing to learn",
+            Request::Deliver { .. } | Request::GiveBack { .. } => "report: nothing to learn",
             _ => "other",
         },
         Cause::Event(Event::Timer(timer)) => match timer.purpose() {
             Purpose::Review(_) if awards => "review: a wait ends with an award",
-            Purpose::List(Timer::Lease(..)) if learns => "expiry: learnt",
-            Purpose::List(Timer::Patience(..)) if shrinks(|it| it.asking().count()) => {
-                "a request for work times out"
-            }
-            Purpose::List(Timer::Presence(_)) if drops => "a silent agent is dropped",
-            Purpose::List(Timer::Tidy) if shrinks(|it| it.state().list().ledger().tasks().count()) => {
+            Purpose::Lease(..) if learns => "expiry: learnt",
+            Purpose::Patience(..) if shrinks(|it| it.asking().count()) => "a request for work times out",
+            Purpose::Presence(_) if drops => "a silent agent is dropped",
+            Purpose::Tidy if shrinks(|it| it.state().list().ledger().tasks().count()) => {
                 "finished tasks are forgotten"
             }
             _ => "other",
@@ -69,5 +67,5 @@ pub(super) fn name<R: Rules>(step: &Step<'_, TaskServer<R>>) -> &'static str {
 }
 
 fn command<R: Rules>(op: &Op<TaskServer<R>>) -> Option<&Command> {
-    if let Op::Write(server::Write::List(Write::Command(command))) = op { Some(command) } else { None }
+    if let Op::Write(Write::Command(command)) = op { Some(command) } else { None }
 }

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use althing::contract_net::TaskId;
-use althing::task_market::server::{Action, Edit, Exceeded, Rejection};
-use althing::task_market::{Answer, Posting, Request, TaskRef, Text};
+use althing::task_market::server::Edit;
+use althing::task_market::{Answer, Posting, Refusal, Request, TaskRef, Text};
 
 use super::facts::{Task, Tasks, Turn};
 
@@ -34,9 +34,16 @@ impl<'a> Content<'a> {
         }
     }
 
-    fn of_posting(tasks: Tasks<'_>, posting: &'a Posting, priority: i32) -> Self {
-        let Posting { title, needs, touches, after, attempts, .. } = posting;
-        Self { title, needs, touches, after: resolve(tasks, after), attempts: attempts.get(), priority }
+    fn of_posting(tasks: Tasks<'_>, posting: &'a Posting) -> Self {
+        let Posting { title, needs, touches, after, attempts, priority, .. } = posting;
+        Self {
+            title,
+            needs,
+            touches,
+            after: resolve(tasks, after),
+            attempts: attempts.get(),
+            priority: *priority,
+        }
     }
 
     fn edited(self, tasks: Tasks<'_>, edit: &'a Edit) -> Self {
@@ -61,12 +68,12 @@ pub(super) fn resolve(tasks: Tasks<'_>, after: &[TaskRef]) -> BTreeSet<Option<Ta
 
 /// A plan in any order is added as it was posted, and one with a cycle is refused. No other request adds tasks but a split.
 pub(super) fn posted_as_asked(turn: &Turn<'_>) -> bool {
-    let Some(Request::Post(postings)) = turn.plain_request() else {
-        let is_split = matches!(turn.action(), Some(Action::Split(..)));
+    let Some(Request::Post(postings)) = turn.request else {
+        let is_split = matches!(turn.request, Some(Request::Split { .. }));
         return is_split || turn.after.all().all(|task| turn.before.get(task.id).is_some());
     };
     if has_cycle(postings) {
-        return turn.writes_nothing() && matches!(turn.rejection(), Some(Rejection::Cycle(_)));
+        return turn.writes_nothing() && matches!(turn.refusal(), Some(Refusal::Cycle(_)));
     }
     if lacks_dependency(turn.before, postings) {
         return turn.writes_nothing() && turn.is_refused();
@@ -79,8 +86,7 @@ pub(super) fn posted_as_asked(turn: &Turn<'_>) -> bool {
 
 /// Whether the answer says that the list is full, and the new tasks may indeed need more room than is left.
 fn is_refused_as_full(turn: &Turn<'_>, postings: &[Posting]) -> bool {
-    let Some(answer) = turn.answer() else { return false };
-    let (Some(Exceeded::Bytes), Some(usage)) = (answer.exceeded(), answer.usage()) else { return false };
+    let Some(Refusal::NoRoomForTasks(usage)) = turn.refusal() else { return false };
     let room = usage.limits.bytes.saturating_sub(usage.total());
     room < MAX_TASK_BYTES * new_ones(turn.before, postings).count() as u64
 }
@@ -115,8 +121,7 @@ pub(super) fn are_added(turn: &Turn<'_>, postings: &[Posting]) -> bool {
     let (mut numbers, mut known) = (Vec::new(), Vec::new());
     for (index, posting) in postings.iter().enumerate() {
         let Some(is) = posting.key.as_ref().and_then(|key| turn.after.with_key(key)) else { return false };
-        let priority = turn.request.and_then(|request| request.more.priorities.get(index)).copied();
-        let differs = Content::of_task(is) != Content::of_posting(turn.after, posting, priority.unwrap_or(0));
+        let differs = Content::of_task(is) != Content::of_posting(turn.after, posting);
         match turn.before.get(is.id) {
             Some(was) => known.push((index as u32, was.id, was.status(), differs)),
             None if differs => return false,
@@ -124,17 +129,17 @@ pub(super) fn are_added(turn: &Turn<'_>, postings: &[Posting]) -> bool {
         }
         numbers.push(is.id);
     }
-    let told = turn.answer().into_iter().flat_map(|answer| &answer.more.known);
+    let Some(Answer::Posted { tasks, known: told }) = turn.answer() else { return false };
     turn.after.all().count() + known.len() == turn.before.all().count() + postings.len()
-        && told.map(|it| (it.index, it.task, it.status, it.differs)).eq(known)
-        && turn.is_answered(&Answer::Posted(numbers))
+        && told.iter().map(|it| (it.index, it.task, it.status, it.differs)).eq(known)
+        && *tasks == numbers
 }
 
 /// An edit has its effect unless it must be refused, and nothing else changes what was posted.
 pub(super) fn edits_apply(turn: &Turn<'_>) -> bool {
     turn.each_task(|was, is| {
-        let edit = match turn.action() {
-            Some(Action::Edit(task, edit)) if *task == was.id => edit,
+        let edit = match turn.request {
+            Some(Request::Edit(task, edit)) if *task == was.id => edit,
             _ => return Content::of_task(is) == Content::of_task(was),
         };
         let after = resolve(turn.before, edit.after.as_deref().unwrap_or_default());
@@ -156,13 +161,13 @@ pub(super) fn edits_apply(turn: &Turn<'_>) -> bool {
 /// Only a retry revives tasks, and exactly those that can run again. One that had no attempts left gets all of them again.
 pub(super) fn retry_exact(turn: &Turn<'_>) -> bool {
     let mut revived = BTreeSet::new();
-    if let Some(Action::Retry(task)) = turn.action() {
+    if let Some(Request::Retry(task)) = turn.request {
         let Some(task) = turn.before.get(*task) else { return turn.is_refused() };
         if task.is_done() || task.is_lost() && (task.is_leased() || task.dependencies().any(Task::is_lost)) {
             return turn.is_refused() && turn.writes_nothing();
         }
         revived = revived_with(turn.before, task);
-        if !turn.is_answered(&Answer::Posted(revived.iter().copied().collect())) {
+        if !turn.is_answered(&Answer::Revived(revived.iter().copied().collect())) {
             return false;
         }
     }

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use althing::task_market::server::{Action, Outcome, Pause, Purpose, Rejection};
-use althing::task_market::{Answer, Request, Timer};
+use althing::task_market::server::{Outcome, Pause, Purpose};
+use althing::task_market::{Answer, Refusal, Request};
 
 use super::RETRY_DELAY;
 use super::facts::{self, Moment, Task, Turn};
@@ -14,8 +14,8 @@ use super::requests::BRANCH;
 pub(super) fn finished_once(turn: &Turn<'_>) -> bool {
     turn.each_task(|was, is| {
         let holding = turn.request.and_then(facts::holding).filter(|holding| holding.task == was.id);
-        let is_delivered = holding.is_some() && matches!(turn.plain_request(), Some(Request::Deliver(..)));
-        let is_accepted = || turn.answer().is_some_and(|it| matches!(it.answer, Answer::Accepted { .. }));
+        let is_delivered = holding.is_some() && matches!(turn.request, Some(Request::Deliver { .. }));
+        let is_accepted = || turn.answer().is_some_and(|it| matches!(it, Answer::Accepted { .. }));
         let is_kept = is.is_in_progress() && is.known.epoch == was.known.epoch;
         let is_right = match turn.outcome(was) {
             _ if was.is_done() => {
@@ -105,7 +105,7 @@ pub(super) fn delay_kept(turn: &Turn<'_>) -> bool {
             && turn.duration == Some(delay.length);
         let may_be_due =
             turn.timer.is_some_and(own) && matches!(was.details.pause, Some(Pause::Declined(..)));
-        if is_latest || turn.action() == Some(&Action::Retry(was.id)) && !was.has_ended() {
+        if is_latest || turn.request == Some(&Request::Retry(was.id)) && !was.has_ended() {
             return !is.is_delayed() || may_be_due;
         }
         let is_whole = || armed.iter().all(|timer| !own(timer.purpose()) || timer.duration() == delay.length);
@@ -116,13 +116,13 @@ pub(super) fn delay_kept(turn: &Turn<'_>) -> bool {
 
 /// Exactly the delayed tasks have a timer for that, and each lease has one. The timer for tidying always runs.
 pub(super) fn delays_end(now: &Moment<'_>) -> bool {
-    now.is_running(Purpose::List(Timer::Tidy))
+    now.is_running(Purpose::Tidy)
         && now.tasks.all().all(|task| {
             let count = |is_own: &dyn Fn(Purpose) -> bool| {
                 now.timers.iter().filter(|it| is_own(it.purpose())).count()
             };
             let delays = count(&|it| matches!(it, Purpose::Delay(id, _) if id == task.id));
-            let leases = count(&|it| matches!(it, Purpose::List(Timer::Lease(id, ..)) if id == task.id));
+            let leases = count(&|it| matches!(it, Purpose::Lease(id, ..) if id == task.id));
             (delays, leases) == (task.is_delayed().into(), task.is_leased().into())
         })
 }
@@ -131,18 +131,18 @@ pub(super) fn delays_end(now: &Moment<'_>) -> bool {
 /// So is a result that lacks its promised merge.
 pub(super) fn merges_in_line(turn: &Turn<'_>) -> bool {
     let (before, after) = (turn.before.0.head(BRANCH), turn.after.0.head(BRANCH));
-    if let Some(Action::Head(_)) = turn.action() {
-        return turn.answer().is_some_and(|answer| answer.more.head.as_ref() == before) && after == before;
+    if let Some(Request::Head(_)) = turn.request {
+        return turn.is_answered(&Answer::Head(before.cloned())) && after == before;
     }
     let merge = turn.report().and_then(|report| report.merge.as_ref());
     let holding = turn.request.and_then(facts::holding);
     let task = holding.and_then(|holding| turn.before.get(holding.task).filter(|it| it.is_held_as(holding)));
     if task.is_some_and(|task| turn.omits_promised_merge(task)) {
-        return turn.writes_nothing() && matches!(turn.rejection(), Some(Rejection::InProgress(_)));
+        return turn.writes_nothing() && matches!(turn.refusal(), Some(Refusal::MergePromised(_)));
     }
     let Some((merge, task)) = merge.zip(task) else { return after == before };
     if turn.has_old_base() {
-        return turn.writes_nothing() && turn.rejection() == before.cloned().map(Rejection::Moved).as_ref();
+        return turn.writes_nothing() && turn.refusal() == before.cloned().map(Refusal::Moved).as_ref();
     }
     after == Some(&merge.commit)
         && turn.after.get(task.id).is_some_and(|is| is.is_done() && is.details.commit.as_ref() == after)

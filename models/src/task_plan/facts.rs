@@ -9,9 +9,9 @@ use althing::contract_net::ledger::{self, Command, Phase, UnallocatedReason};
 use althing::contract_net::{AgentId, TaskId};
 use althing::observe::{Cause, Step};
 use althing::task_market::server::{
-    self, Action, Details, Outcome, Pause, Purpose, Rejection, Report, State, Status, Usage,
+    self, Details, Outcome, Pause, Purpose, Report, State, Status, Usage, Write,
 };
-use althing::task_market::{Answer, Ask, Entry, Holding, Request, Rules, TaskServer, Timer, Write};
+use althing::task_market::{Answer, Ask, Entry, Holding, Refusal, Request, Rules, TaskServer};
 use althing::{Durable, Event, Op};
 
 use althing_check::Cell;
@@ -48,7 +48,9 @@ pub(super) struct Moment<'a> {
 pub(super) struct Turn<'a> {
     pub(super) before: Tasks<'a>,
     pub(super) after: Tasks<'a>,
-    pub(super) request: Option<&'a server::Request>,
+    pub(super) request: Option<&'a Request>,
+    /// The time that the request has told, or 0.
+    pub(super) now: u64,
     pub(super) timer: Option<Purpose>,
     /// The duration of the timer that has expired.
     pub(super) duration: Option<Duration>,
@@ -57,8 +59,8 @@ pub(super) struct Turn<'a> {
 
 /// The parts of a [`Step`] that most invariants don't need, without the type of its rules.
 pub(super) trait Effects {
-    fn writes(&self) -> Vec<&server::Write>;
-    fn answers(&self) -> Vec<(u64, &server::Answer)>;
+    fn writes(&self) -> Vec<&Write>;
+    fn answers(&self) -> Vec<(u64, &Answer)>;
     fn armed(&self) -> Vec<server::Timer>;
     fn askers_before(&self) -> Vec<Asker<'_>>;
     fn askers_after(&self) -> Vec<Asker<'_>>;
@@ -261,49 +263,47 @@ impl<'a> Moment<'a> {
 impl<'a> Turn<'a> {
     /// `None` if the step was interrupted. The same step is also explored without the crash.
     pub(super) fn of<R: Rules>(step: &'a Step<'_, TaskServer<R>>) -> Option<Self> {
-        let (request, timer) = match step.cause {
-            Cause::Event(Event::Input((_, request))) => (Some(request), None),
+        let (dated, timer) = match step.cause {
+            Cause::Event(Event::Input((_, dated))) => (Some(dated), None),
             Cause::Event(Event::Timer(timer)) => (None, Some(timer)),
             Cause::Event(Event::Message { .. }) | Cause::Restart => (None, None),
         };
         let (before, after) = (Tasks(step.disk), Tasks(step.after.state()));
+        let request = dated.map(|dated| &dated.request);
+        let now = dated.map_or(0, |dated| dated.now);
         let duration = timer.map(|timer| timer.duration());
         let timer = timer.map(|timer| timer.purpose());
-        (!step.crashed).then_some(Self { before, after, request, timer, duration, step })
+        (!step.crashed).then_some(Self { before, after, request, now, timer, duration, step })
     }
 
     pub(super) fn effects(&self) -> &'a dyn Effects {
         self.step
     }
 
-    pub(super) fn action(&self) -> Option<&'a Action> {
-        self.request?.more.action.as_deref()
-    }
-
-    /// The request, unless an action replaces it.
-    pub(super) fn plain_request(&self) -> Option<&'a Request> {
-        self.request.filter(|request| request.more.action.is_none()).map(|request| &request.request)
-    }
-
     pub(super) fn report(&self) -> Option<&'a Report> {
-        self.request?.more.report.as_deref()
+        match self.request? {
+            Request::Deliver { report, .. }
+            | Request::GiveBack { report, .. }
+            | Request::Split { report, .. } => report.as_deref(),
+            _ => None,
+        }
     }
 
     /// The answer to a request other than for work.
-    pub(super) fn answer(&self) -> Option<&'a server::Answer> {
+    pub(super) fn answer(&self) -> Option<&'a Answer> {
         self.step.answers().into_iter().find(|(number, _)| *number == OTHER_REQUEST).map(|it| it.1)
     }
 
     pub(super) fn is_answered(&self, answer: &Answer) -> bool {
-        self.answer().is_some_and(|it| it.answer == *answer)
+        self.answer().is_some_and(|it| it == answer)
     }
 
-    pub(super) fn rejection(&self) -> Option<&'a Rejection> {
-        self.answer()?.more.rejection.as_deref()
+    pub(super) fn refusal(&self) -> Option<&'a Refusal> {
+        if let Answer::Refused(refusal) = self.answer()? { Some(refusal) } else { None }
     }
 
     pub(super) fn is_refused(&self) -> bool {
-        self.answer().is_some_and(|it| matches!(it.answer, Answer::Refused(_)))
+        self.refusal().is_some()
     }
 
     pub(super) fn writes_nothing(&self) -> bool {
@@ -338,9 +338,9 @@ impl<'a> Turn<'a> {
             return Some(Outcome::Expired);
         }
         let is_own = holding(self.request?).is_some_and(|holding| task.is_held_as(holding));
-        match self.plain_request() {
-            None => (is_own && !self.is_refused()).then_some(Outcome::Split),
-            Some(Request::Deliver(..)) if is_own => {
+        match self.request {
+            Some(Request::Split { .. }) => (is_own && !self.is_refused()).then_some(Outcome::Split),
+            Some(Request::Deliver { .. }) if is_own => {
                 (!self.has_old_base() && !self.omits_promised_merge(task)).then_some(Outcome::Done)
             }
             Some(Request::GiveBack { failed, .. }) if is_own => Some(match self.report() {
@@ -352,20 +352,20 @@ impl<'a> Turn<'a> {
                 (task.belongs_to(*id) && !self.is_refused()).then_some(Outcome::Cancelled)
             }
             Some(Request::HangUp(_)) => is_over.then_some(Outcome::Withdrawn),
-            Some(_) => None,
+            Some(_) | None => None,
         }
     }
 
     /// Whether the lease of the task's latest award has expired.
     pub(super) fn is_expiry_of(&self, task: Task<'_>) -> bool {
-        let Some(Purpose::List(Timer::Lease(id, epoch, _))) = self.timer else { return false };
+        let Some(Purpose::Lease(id, epoch, _)) = self.timer else { return false };
         // The old expiry of a restarted lease writes nothing. If a real one did the same, the task would be left without a timer.
         (id, epoch) == (task.id, task.known.epoch) && !self.step.writes().is_empty()
     }
 
     /// Whether the request delivers without the merge that the task's agent has promised.
     pub(super) fn omits_promised_merge(&self, task: Task<'_>) -> bool {
-        matches!(self.plain_request(), Some(Request::Deliver(..)))
+        matches!(self.request, Some(Request::Deliver { .. }))
             && self.report().is_none_or(|report| report.merge.is_none())
             && task.known.award.is_some_and(|award| Ask::MERGE_IDS.contains(&award.bid.get()))
     }
@@ -378,11 +378,11 @@ impl<'a> Turn<'a> {
 }
 
 impl<R: Rules> Effects for Step<'_, TaskServer<R>> {
-    fn writes(&self) -> Vec<&server::Write> {
+    fn writes(&self) -> Vec<&Write> {
         self.performed.iter().filter_map(|op| if let Op::Write(it) = op { Some(it) } else { None }).collect()
     }
 
-    fn answers(&self) -> Vec<(u64, &server::Answer)> {
+    fn answers(&self) -> Vec<(u64, &Answer)> {
         let outputs = self.performed.iter();
         outputs.filter_map(|op| if let Op::Output(it) = op { Some((it.0, &it.1)) } else { None }).collect()
     }
@@ -405,16 +405,17 @@ pub(super) fn askers<R: Rules>(server: &TaskServer<R>) -> Vec<Asker<'_>> {
 }
 
 /// The award that a request reports about.
-pub(super) fn holding(request: &server::Request) -> Option<&Holding> {
-    match (request.more.action.as_deref(), &request.request) {
-        (Some(Action::Split(holding, ..)), _)
-        | (None, Request::Deliver(holding, _) | Request::GiveBack { holding, .. }) => Some(holding),
+pub(super) fn holding(request: &Request) -> Option<&Holding> {
+    match request {
+        Request::Deliver { holding, .. }
+        | Request::GiveBack { holding, .. }
+        | Request::Split { holding, .. } => Some(holding),
         _ => None,
     }
 }
 
-pub(super) fn award(write: &server::Write) -> Option<(TaskId, AgentId)> {
-    let server::Write::List(Write::Command(Command::Award { task, agent, .. })) = write else { return None };
+pub(super) fn award(write: &Write) -> Option<(TaskId, AgentId)> {
+    let Write::Command(Command::Award { task, agent, .. }) = write else { return None };
     Some((*task, *agent))
 }
 

@@ -1,6 +1,6 @@
 //! Deliberate bugs of the list, each with the invariant that must catch it.
 
-use althing::task_market::server::{self, Purpose, State};
+use althing::task_market::server::{Purpose, State};
 use althing::task_market::{Answer, TaskServer};
 use althing::{Event, Op};
 
@@ -22,7 +22,7 @@ fn without_timers(mut ops: Ops, is_lost: fn(Purpose) -> bool) -> Ops {
     ops
 }
 
-fn change_answers(mut ops: Ops, change: fn(&mut server::Answer)) -> Ops {
+fn change_answers(mut ops: Ops, change: fn(&mut Answer)) -> Ops {
     for op in &mut ops {
         if let Op::Output((_, answer)) = op {
             change(answer);
@@ -48,17 +48,25 @@ fn no_standstill_timer(ops: Ops) -> Ops {
 }
 
 fn no_known_keys(ops: Ops) -> Ops {
-    change_answers(ops, |answer| answer.more.known.clear())
+    change_answers(ops, |answer| {
+        if let Answer::Posted { known, .. } = answer {
+            known.clear();
+        }
+    })
 }
 
 fn no_failures(ops: Ops) -> Ops {
-    change_answers(ops, |answer| answer.more.counts.iter_mut().for_each(|counts| counts.failed = 0))
+    change_answers(ops, |answer| {
+        if let Answer::Tasks { counts, .. } = answer {
+            counts.failed = 0;
+        }
+    })
 }
 
 fn always_cancelled(ops: Ops) -> Ops {
     change_answers(ops, |answer| {
-        if let Answer::Refused(_) = answer.answer {
-            answer.answer = Answer::Cancelled;
+        if let Answer::Refused(_) = answer {
+            *answer = Answer::Cancelled;
         }
     })
 }

@@ -7,7 +7,7 @@ use althing::contract_net::ledger::Phase;
 use althing::contract_net::{AgentId, TaskId};
 use althing::observe::{History, Step};
 use althing::task_market::server::{Change, Purpose, Status, Until, Write};
-use althing::task_market::{Answer, Request, Rules, TaskServer, Timer};
+use althing::task_market::{Answer, Request, Rules, TaskServer};
 
 use super::facts::{self, Asker, Moment, Task, Tasks, Turn};
 
@@ -205,17 +205,18 @@ pub(super) fn dismissed_when_idle(turn: &Turn<'_>, until: Until) -> bool {
     let is_over = turn.timer == Some(Purpose::Standstill);
     let is_timed = turn.effects().armed().iter().any(|timer| timer.purpose() == Purpose::Standstill)
         || is_stalled(turn.before, &before);
-    let mut dismissals = turn.effects().answers().into_iter().filter(|(_, it)| it.answer == Answer::NoWork);
+    let mut dismissals =
+        turn.effects().answers().into_iter().filter(|(_, it)| matches!(it, Answer::NoWork | Answer::Pending));
     let is_justified = dismissals.all(|(number, answer)| {
-        let agent = match (before.iter().find(|(.., it)| *it == number), turn.plain_request()) {
+        let agent = match (before.iter().find(|(.., it)| *it == number), turn.request) {
             (Some((agent, ..)), _) => Some(*agent),
             (None, Some(Request::Ask(ask))) => turn.after.0.list().agent(&ask.agent),
             (None, _) => None,
         };
         let Some(prospect) = agent.map(|agent| prospect(turn.after, agent, until)) else { return false };
-        let has_left = matches!(turn.timer, Some(Purpose::List(Timer::Patience(it, _))) if it == number)
-            || turn.plain_request() == Some(&Request::HangUp(number));
-        answer.more.is_pending == (prospect == Prospect::Work)
+        let has_left = matches!(turn.timer, Some(Purpose::Patience(it, _)) if it == number)
+            || turn.request == Some(&Request::HangUp(number));
+        (*answer == Answer::Pending) == (prospect == Prospect::Work)
             && (has_left || prospect == Prospect::Nothing || prospect == Prospect::Standstill && is_over)
     });
     is_justified

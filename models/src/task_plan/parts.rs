@@ -3,8 +3,8 @@
 use std::sync::LazyLock;
 
 use althing::Durable;
-use althing::task_market::server::{Change, State};
-use althing::task_market::{Text, Write};
+use althing::task_market::Text;
+use althing::task_market::server::{Change, State, Write};
 
 use super::plan::PART_BYTES;
 
@@ -42,9 +42,7 @@ fn padded(state: &State) -> State {
     }
     for (agent, known) in state.list().ledger().agents() {
         let name = state.list().name_of(agent).cloned().unwrap_or_default();
-        padded.apply(
-            &Write::Join { agent, name, can: [PADDING.clone()].into(), capacity: known.capacity }.into(),
-        );
+        padded.apply(&Write::Join { agent, name, can: [PADDING.clone()].into(), capacity: known.capacity });
     }
     padded
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use althing::task_market::server::{self, Attempt, Briefing, Counts, Outcome, Status};
+use althing::task_market::server::{Attempt, Counts, Outcome, Status};
 use althing::task_market::{Answer, Request, Text, Work};
 
 use super::facts::{self, Moment, Task, Tasks, Turn};
@@ -31,7 +31,7 @@ pub(super) fn are_true(turn: &Turn<'_>) -> bool {
             && [&last.stdout, &last.stderr].into_iter().zip(sent).all(is_output)
             && (!has_reason || last.note.as_deref() == Some("why"))
     }) && turn.after.all().all(|task| {
-        let is_dated = turn.request.is_some_and(|request| request.more.now > 0);
+        let is_dated = turn.now > 0;
         turn.before.get(task.id).is_some() || (task.details.posted > 0) == is_dated
     })
 }
@@ -39,11 +39,11 @@ pub(super) fn are_true(turn: &Turn<'_>) -> bool {
 /// Listings show the tasks that pass their filter, with their details and true counts. Agents are briefed correctly, and are
 /// told that they are busy only if they are.
 pub(super) fn views_true(turn: &Turn<'_>) -> bool {
-    turn.effects().answers().into_iter().all(|(_, answer)| match (&answer.answer, turn.plain_request()) {
-        (Answer::Tasks { .. }, Some(Request::List { most, .. })) => is_true_listing(turn, answer, *most),
-        (Answer::Work(work), _) => {
-            matches!(&answer.more.briefings[..], [briefing] if is_true_briefing(turn.after, work, briefing))
+    turn.effects().answers().into_iter().all(|(_, answer)| match (answer, turn.request) {
+        (Answer::Tasks { .. }, Some(Request::List { most, only, .. })) => {
+            is_true_listing(turn, answer, *most, only)
         }
+        (Answer::Work(work), _) => is_true_briefing(turn.after, work),
         (Answer::Busy(_), Some(Request::Ask(ask))) => {
             let agent = turn.before.0.list().agent(&ask.agent);
             agent.is_some_and(|agent| turn.before.held_by(agent) >= ask.capacity.get() as usize)
@@ -52,14 +52,10 @@ pub(super) fn views_true(turn: &Turn<'_>) -> bool {
     })
 }
 
-fn is_true_listing(turn: &Turn<'_>, answer: &server::Answer, most: u32) -> bool {
-    let (Answer::Tasks { tasks: views, .. }, Some(request)) = (&answer.answer, turn.request) else {
-        return false;
-    };
-    let only = &request.more.only;
+fn is_true_listing(turn: &Turn<'_>, answer: &Answer, most: u32, only: &[Status]) -> bool {
+    let Answer::Tasks { tasks: views, counts: told, .. } = answer else { return false };
     let wanted = turn.before.all().filter(|task| only.is_empty() || only.contains(&task.status()));
     let wanted = wanted.take(most as usize).map(|it| (it.id, it.status(), turn.before.0.details(it.id)));
-    let shown = views.iter().zip(&answer.more.details);
     let mut counts = Counts::default();
     for task in turn.before.all() {
         *match task.status() {
@@ -71,11 +67,12 @@ fn is_true_listing(turn: &Turn<'_>, answer: &server::Answer, most: u32) -> bool 
             Status::Failed => &mut counts.failed,
         } += 1;
     }
-    shown.map(|(view, details)| (view.task, Status::from(view.phase), details.as_ref())).eq(wanted)
-        && answer.more.counts.as_deref() == Some(&counts)
+    views.iter().map(|view| (view.task, Status::from(view.phase), view.details.as_ref())).eq(wanted)
+        && *told == counts
 }
 
-fn is_true_briefing(tasks: Tasks<'_>, work: &Work, briefing: &Briefing) -> bool {
+fn is_true_briefing(tasks: Tasks<'_>, work: &Work) -> bool {
+    let briefing = &work.briefing;
     let Some(task) = tasks.get(work.task) else { return false };
     let in_order = |numbers: BTreeSet<_>| numbers.into_iter().filter_map(|task| tasks.get(task));
     let results = in_order(task.awaited().collect()).filter_map(|it| Some((it.id, it.entry.result.clone()?)));

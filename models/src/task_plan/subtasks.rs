@@ -1,7 +1,7 @@
 //! The invariants of splitting a task.
 
 use althing::contract_net::TaskId;
-use althing::task_market::server::{Action, Outcome, Pause, Status};
+use althing::task_market::server::{Outcome, Pause, Status};
 use althing::task_market::{Answer, Holding, Posting, Request};
 
 use super::amendments::{are_added, lacks_dependency, new_ones, resolve};
@@ -10,14 +10,14 @@ use super::facts::{self, Moment, Task, Tasks, Turn};
 /// Only the current holder adds subtasks. If it repeats its request, it gets the same answer, and nothing changes.
 pub(super) fn split_once(turn: &Turn<'_>) -> bool {
     turn.each_task(|was, is| {
-        let (holding, postings) = match turn.action() {
-            Some(Action::Split(holding, postings, _)) if holding.task == was.id => (holding, postings),
+        let (holding, postings) = match turn.request {
+            Some(Request::Split { holding, subtasks, .. }) if holding.task == was.id => (holding, subtasks),
             _ => return is.details.splits == was.details.splits,
         };
         let is_unchanged =
             is.details.splits == was.details.splits && turn.after.all().count() == turn.before.all().count();
         if let Some(tasks) = earlier_split(turn.before, was, holding, postings) {
-            return turn.writes_nothing() && turn.is_answered(&Answer::Posted(tasks));
+            return turn.writes_nothing() && turn.is_answered(&Answer::Posted { tasks, known: vec![] });
         }
         if !was.is_held_as(holding) || postings.is_empty() || lacks_dependency(turn.before, postings) {
             return turn.is_refused() && is_unchanged;
@@ -73,7 +73,7 @@ pub(super) fn no_deadlock(now: &Moment<'_>) -> bool {
 /// Once a cancellation is confirmed, the task and all subtasks below it have ended. Nothing else is cancelled, and a
 /// task's lease lasts until its agent has stopped.
 pub(super) fn cancels_subtasks(turn: &Turn<'_>) -> bool {
-    let cancelled = match turn.plain_request() {
+    let cancelled = match turn.request {
         Some(Request::Cancel(task)) if turn.is_answered(&Answer::Cancelled) => Some(*task),
         _ => None,
     };
@@ -86,6 +86,6 @@ pub(super) fn cancels_subtasks(turn: &Turn<'_>) -> bool {
         }
         let has_stopped = turn.request.and_then(facts::holding).is_some_and(|it| was.was_held_as(it))
             || turn.is_expiry_of(was);
-        is.is_leased() != has_stopped || matches!(turn.plain_request(), Some(Request::HangUp(_)))
+        is.is_leased() != has_stopped || matches!(turn.request, Some(Request::HangUp(_)))
     })
 }

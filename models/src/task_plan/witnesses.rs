@@ -1,7 +1,7 @@
 //! Situations and steps that must occur, or the invariants would say little.
 
-use althing::task_market::server::{Action, Pause, Purpose, Rejection, Status};
-use althing::task_market::{Answer, Refusal, Rules};
+use althing::task_market::server::{Pause, Purpose, Status};
+use althing::task_market::{Answer, Refusal, Request, Rules};
 
 use super::facts::{Task, Tasks, Turn};
 use super::order::FIRST_LAPSE;
@@ -119,25 +119,23 @@ fn steps(bounds: &Bounds) -> [(&'static str, bool); 12] {
 fn label(turn: &Turn<'_>) -> Option<&'static str> {
     let answers = turn.effects().answers();
     if turn.timer == Some(Purpose::Reservations) {
-        return answers.iter().any(|(_, it)| matches!(it.answer, Answer::Work(_))).then_some(USELESS);
+        return answers.iter().any(|(_, it)| matches!(it, Answer::Work(_))).then_some(USELESS);
     }
-    let is_dismissal = answers.iter().any(|(_, it)| it.answer == Answer::NoWork);
+    let is_dismissal = answers.iter().any(|(_, it)| matches!(it, Answer::NoWork | Answer::Pending));
     let Some(answer) = turn.answer() else {
         return (is_dismissal && turn.timer.is_none()).then_some(DISMISSED);
     };
-    match (turn.action(), &answer.answer, turn.rejection()) {
-        (None, _, Some(Rejection::InProgress(_))) => Some(UNMERGED),
-        (_, _, Some(Rejection::InProgress(_))) => Some(TOO_EARLY),
-        (_, _, Some(Rejection::Cycle(_))) => Some(CYCLE),
-        (_, _, Some(Rejection::Moved(_))) => Some(MOVED),
-        (_, Answer::Refused(Refusal::Over { .. }), _) => Some(LATE),
-        (Some(Action::Retry(_)), Answer::Posted(tasks), _) => (tasks.len() > 1).then_some(RETRIED),
-        (Some(Action::Edit(..)), Answer::Task(_), _) => Some(EDITED),
-        (Some(Action::Split(..)), Answer::Posted(_), _) => turn.writes_nothing().then_some(REPEATED),
-        (None, Answer::Posted(_), _) => answer.more.known.iter().any(|it| it.differs).then_some(DIFFERS),
-        (None, Answer::Tasks { tasks, .. }, _) => {
-            (tasks.len() < turn.after.all().count()).then_some(FILTERED)
-        }
+    match (turn.request?, answer) {
+        (_, Answer::Refused(Refusal::MergePromised(_))) => Some(UNMERGED),
+        (_, Answer::Refused(Refusal::InProgress(_))) => Some(TOO_EARLY),
+        (_, Answer::Refused(Refusal::Cycle(_))) => Some(CYCLE),
+        (_, Answer::Refused(Refusal::Moved(_))) => Some(MOVED),
+        (_, Answer::Refused(Refusal::Over { .. })) => Some(LATE),
+        (_, Answer::Revived(tasks)) => (tasks.len() > 1).then_some(RETRIED),
+        (Request::Edit(..), Answer::Task { .. }) => Some(EDITED),
+        (Request::Split { .. }, Answer::Posted { .. }) => turn.writes_nothing().then_some(REPEATED),
+        (_, Answer::Posted { known, .. }) => known.iter().any(|it| it.differs).then_some(DIFFERS),
+        (_, Answer::Tasks { tasks, .. }) => (tasks.len() < turn.after.all().count()).then_some(FILTERED),
         _ => None,
     }
 }

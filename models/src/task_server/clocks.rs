@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use althing::clock::Drift;
 use althing::replicated;
-use althing::task_market::Timer as ListTimer;
 use althing::task_market::server::Purpose;
 
 use althing_check::bounds::BoundsError;
@@ -50,9 +49,7 @@ impl Clocks {
             Timer::Replica(replicated::Timer::Raft(althing::raft::Timer::Heartbeat)) => Window::ANY,
             Timer::Replica(replicated::Timer::Raft(_)) => Window::from(self.patience),
             Timer::Replica(replicated::Timer::Machine(_, timer)) => match timer.purpose() {
-                Purpose::List(ListTimer::Lease(..) | ListTimer::Attempt(..)) => {
-                    Window::from(self.ticks(timer.duration(), fast))
-                }
+                Purpose::Lease(..) | Purpose::Attempt(..) => Window::from(self.ticks(timer.duration(), fast)),
                 _ => Window::ANY,
             },
             Timer::Worker(timer) if timer.is_deadline() => Window::between(

@@ -9,8 +9,8 @@ use althing::contract_net::AgentId;
 use althing::contract_net::ledger::Command;
 use althing::observe::Step;
 use althing::replicated;
+use althing::task_market::Rules;
 use althing::task_market::server::{State, Write};
-use althing::task_market::{self, Rules};
 use althing::{Event, NodeId, Op};
 
 use althing_check::bounds::BoundsError;
@@ -62,10 +62,10 @@ pub(super) fn prologue<R: Rules>(bounds: &Bounds) -> Vec<(NodeId, Event<Member<R
 /// The disk without what version 1 cannot record. The entries of the log keep their places.
 pub(super) fn in_version_1(disk: replicated::Disk<State>) -> replicated::Disk<State> {
     let stranger = AgentId::new(u32::MAX);
-    let no_change = task_market::Write::Command(Command::Leave { agent: stranger });
+    let no_change = Write::Command(Command::Leave { agent: stranger });
     disk.convert(
         |state| State::from(state.list().clone()),
-        |write| if matches!(write, Write::List(_)) { write } else { no_change.clone().into() },
+        |write| if matches!(write, Write::Change(_)) { no_change.clone() } else { write },
     )
 }
 

@@ -1,11 +1,12 @@
 //! Learns from the attempts that end, and tells readers what is known. See [Bids](crate::task_market::server#bids).
 
+use alloc::vec::Vec;
 use core::ops::Bound::{Excluded, Unbounded};
 
 use crate::contract_net::ids::{AgentId, BidId, Money, TaskId, Tenure};
 use crate::task_market::handlers::size;
 use crate::task_market::rules::Rules;
-use crate::task_market::server::{self, Change, Lesson, Outcome, Profile, Report, plain_bid};
+use crate::task_market::server::{Change, Lesson, Outcome, Profile, Report, plain_bid};
 use crate::task_market::{Holding, Out, TaskServer};
 
 /// An answer ends with the profile with which it reaches this size.
@@ -72,17 +73,18 @@ impl<R: Rules> TaskServer<R> {
     }
 
     /// The profiles of the agents with higher numbers, as many as fit into an answer.
-    pub(crate) fn profiles(&self, after: Option<AgentId>) -> server::Answer {
-        let (mut answer, mut bytes) = (self.page(None, 0, &[]), 0);
+    pub(crate) fn profiles(&self, after: Option<AgentId>) -> Vec<Profile> {
+        let mut profiles = Vec::new();
+        let mut bytes = 0;
         let range = (after.map_or(Unbounded, Excluded), Unbounded);
         for (&agent, kinds) in self.state.profiles().into_iter().flat_map(|all| all.agents.range(range)) {
             let name = self.list().name_of(agent).cloned().unwrap_or_default();
             bytes += name.len() + size::ENCODED_EXPERIENCE * kinds.len();
-            answer.more.profiles.push(Profile { agent, name, kinds: kinds.clone() });
+            profiles.push(Profile { agent, name, kinds: kinds.clone() });
             if bytes >= PAGE_BYTES {
                 break;
             }
         }
-        answer
+        profiles
     }
 }

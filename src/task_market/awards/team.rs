@@ -8,8 +8,8 @@ use crate::contract_net::message::Bid;
 use crate::task_market::awards::forecast::Supply;
 use crate::task_market::handlers::kinds;
 use crate::task_market::rules::Rules;
-use crate::task_market::server::{MAX_KINDS, Rejection, State, plain_bid};
-use crate::task_market::{Asking, TaskServer, Text};
+use crate::task_market::server::{MAX_KINDS, State, plain_bid};
+use crate::task_market::{Asking, Refusal, TaskServer, Text};
 
 /// What an agent asks for each kind of task.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -24,10 +24,10 @@ pub(crate) struct Bids {
 pub(crate) type Member<'a> = (AgentId, Option<&'a Bids>);
 
 impl Bids {
-    pub(crate) fn new(cost: Money, mut kinds: BTreeMap<Text, Bid>) -> Result<Self, Rejection> {
+    pub(crate) fn new(cost: Money, mut kinds: BTreeMap<Text, Bid>) -> Result<Self, Refusal> {
         kinds.keys().try_for_each(|kind| kinds::check_name(kind))?;
         if kinds.len() > MAX_KINDS {
-            return Err(Rejection::TooManyBids);
+            return Err(Refusal::TooManyBids);
         }
         kinds.values_mut().for_each(|bid| bid.id = BidId::default());
         Ok(Self { cost, kinds })

@@ -8,29 +8,23 @@ use core::num::NonZeroU32;
 use super::kinds;
 use crate::contract_net::ids::TaskId;
 use crate::contract_net::ledger::{Phase, UnallocatedReason};
-use crate::task_market::handlers::admission::Denial;
 use crate::task_market::handlers::posting::{Drafts, NO_LIMIT, terms};
 use crate::task_market::rules::Rules;
-use crate::task_market::server::{self, Change, Definition, Edit, Rejection};
+use crate::task_market::server::{Change, Definition, Edit};
 use crate::task_market::{Answer, Entry, Out, Posting, Refusal, TaskServer};
 
 impl<R: Rules> TaskServer<R> {
     /// Changes a task that is neither in progress nor done.
-    pub(crate) fn edit(
-        &mut self,
-        task: TaskId,
-        edit: Edit,
-        out: &mut Out<R>,
-    ) -> Result<server::Answer, Denial> {
-        let (known, (before, priority)) =
+    pub(crate) fn edit(&mut self, task: TaskId, edit: Edit, out: &mut Out<R>) -> Result<Answer, Refusal> {
+        let (known, before) =
             self.ledger().task(task).zip(self.posting_of(task)).ok_or(Refusal::UnknownTask(task))?;
         if !self.rules().may_edit(known.phase, self.leases.get(task).is_some()) {
             return Err(match known.phase {
-                Phase::Done => Refusal::Ended { task, phase: Phase::Done }.into(),
-                _ => Rejection::InProgress(task).into(),
+                Phase::Done => Refusal::Ended { task, phase: Phase::Done },
+                _ => Refusal::InProgress(task),
             });
         }
-        let (priority, has_new_dependencies) = (edit.priority.unwrap_or(priority), edit.after.is_some());
+        let has_new_dependencies = edit.after.is_some();
         let kind = edit.kind.as_ref().map(kinds::named);
         self.check_kinds(kind.iter().flatten())?;
         let posting = edited(before, edit);
@@ -41,16 +35,17 @@ impl<R: Rules> TaskServer<R> {
             known.terms.after.clone()
         };
         if has_new_dependencies && self.would_wait_for_itself(task, after.iter().copied()) {
-            return Err(Rejection::Cycle(posting.title).into());
+            return Err(Refusal::Cycle(posting.title));
         }
         let has_new_needs = self.check_needs(&posting.needs)?;
         let mut terms = terms(&posting, after, &mut self.list().skills().clone());
         let used = self.state.details(task).map_or(0, |details| details.used_before_retry);
         terms.rounds = terms.rounds.saturating_add(used);
         if terms.rounds.get() < known.round.get() {
-            return Err(Rejection::TooFewAttempts(task, known.round.get() - used).into());
+            return Err(Refusal::TooFewAttempts(task, known.round.get() - used));
         }
-        let definition = Definition { task, terms, entry: Entry::new(&posting).into(), priority };
+        let definition =
+            Definition { task, terms, entry: Entry::new(&posting).into(), priority: posting.priority };
         self.admit_edit(&definition, kind.iter().flatten().map(|kind| kind.len() as u64).sum())?;
         self.record(Change::Edit(definition.into()), out);
         if let Some(kind) = kind.filter(|kind| kind.as_ref() != self.state.named_kind(task)) {
@@ -74,23 +69,23 @@ impl<R: Rules> TaskServer<R> {
     }
 
     /// Revives a task, and those that have failed because of it.
-    pub(crate) fn retry(&mut self, task: TaskId, out: &mut Out<R>) -> Result<Answer, Denial> {
+    pub(crate) fn retry(&mut self, task: TaskId, out: &mut Out<R>) -> Result<Answer, Refusal> {
         let known = self.ledger().task(task).ok_or(Refusal::UnknownTask(task))?;
         if known.phase == Phase::Done {
-            return Err(Refusal::Ended { task, phase: Phase::Done }.into());
+            return Err(Refusal::Ended { task, phase: Phase::Done });
         }
         if !known.has_no_result() {
             self.end_delay(task, out);
-            return Ok(Answer::Posted(Vec::new()));
+            return Ok(Answer::Revived(Vec::new()));
         }
         if !self.rules().may_retry(self.leases.get(task).is_some()) {
-            return Err(Rejection::InProgress(task).into());
+            return Err(Refusal::InProgress(task));
         }
         let failed_dependency = |task: &TaskId| self.ledger().failed_dependency(self.ledger().task(*task)?);
         if let Some(cause) =
             core::iter::successors(failed_dependency(&task), failed_dependency).take(self.list().len()).last()
         {
-            return Err(Rejection::FailedDependency(task, cause).into());
+            return Err(Refusal::RetryBlocked(task, cause));
         }
         let is_revived = |dependent: &TaskId| {
             let phase = self.ledger().task(*dependent).map(|known| known.phase);
@@ -103,7 +98,7 @@ impl<R: Rules> TaskServer<R> {
             Vec::from_iter(closure(task, |task| self.ledger().dependents(task).filter(is_revived)));
         self.record(Change::Retry(tasks.clone()), out);
         tasks.retain(|task| self.ledger().task(*task).is_some_and(|known| !known.has_no_result()));
-        Ok(Answer::Posted(tasks))
+        Ok(Answer::Revived(tasks))
     }
 }
 
@@ -130,5 +125,7 @@ fn edited(posting: Posting, edit: Edit) -> Posting {
         attempts: edit.attempts.unwrap_or(posting.attempts),
         seconds: edit.seconds.map_or(posting.seconds, NonZeroU32::new),
         key: posting.key,
+        priority: edit.priority.unwrap_or(posting.priority),
+        kind: edit.kind.unwrap_or(posting.kind),
     }
 }

@@ -7,7 +7,7 @@ use core::time::Duration;
 use super::size;
 use crate::contract_net::ids::TaskId;
 use crate::task_market::rules::Rules;
-use crate::task_market::server::{self, Briefing, Status, Subtask};
+use crate::task_market::server::{Briefing, Status, Subtask};
 use crate::task_market::{Answer, Out, TaskServer, Work};
 
 /// How many bytes of other tasks' results come with a task. The agent reads the rest itself.
@@ -18,27 +18,23 @@ const MAX_SUMMARY: usize = 1_000;
 impl<R: Rules> TaskServer<R> {
     /// Tells the agent of a task what it needs to know, and for how long the task is its own.
     pub(crate) fn hand_over(&self, request: u64, task: TaskId, out: &mut Out<R>) {
-        let Some(((work, briefing), lease)) = self.describe_work(task).zip(self.leases.get(task)) else {
+        let Some((mut work, lease)) = self.describe_work(task).zip(self.leases.get(task)) else {
             return self.answer(request, Answer::NoWork, out);
         };
         let limit = work.entry.seconds.map_or(Duration::MAX, |limit| Duration::from_secs(limit.get().into()));
-        let mut answer = server::Answer::from(Answer::Work(work.into()));
-        (answer.more.lease, answer.more.briefings) = (Some(lease.length.min(limit)), alloc::vec![briefing]);
-        self.answer(request, answer, out);
+        work.lease = Some(lease.length.min(limit));
+        self.answer(request, Answer::Work(work.into()), out);
     }
 
     /// Tells an agent without room what it works on, as far as that fits into an answer.
     pub(crate) fn remind(&mut self, request: u64, held: Vec<TaskId>, out: &mut Out<R>) {
         let (works, mut bytes) = (held.into_iter().filter_map(|task| self.describe_work(task)), 0);
-        let (works, briefings): (Vec<_>, _) =
-            works.take_while(|(work, briefing)| self.fits_into_busy(work, briefing, &mut bytes)).unzip();
+        let works: Vec<_> = works.take_while(|work| self.fits_into_busy(work, &mut bytes)).collect();
         works.iter().for_each(|work| self.leases.mark_heard(work.task));
-        let mut answer = server::Answer::from(Answer::Busy(works));
-        answer.more.briefings = briefings;
-        self.answer(request, answer, out);
+        self.answer(request, Answer::Busy(works), out);
     }
 
-    fn describe_work(&self, task: TaskId) -> Option<(Work, Briefing)> {
+    fn describe_work(&self, task: TaskId) -> Option<Work> {
         let (known, entry) = (self.ledger().task(task)?, self.list().entry(task)?.clone());
         let details = self.state.details(task);
         let subtasks: BTreeSet<_> = details.into_iter().flat_map(|details| details.subtasks()).collect();
@@ -63,7 +59,15 @@ impl<R: Rules> TaskServer<R> {
             previous: details.and_then(|details| details.attempts.last()).cloned(),
             subtasks: subtasks.into_iter().filter_map(|task| self.describe_subtask(task)).collect(),
         };
-        Some((Work { task, epoch: known.epoch, price: known.award?.price, entry, results }, briefing))
+        Some(Work {
+            task,
+            epoch: known.epoch,
+            price: known.award?.price,
+            entry,
+            results,
+            briefing,
+            lease: None,
+        })
     }
 
     fn describe_subtask(&self, task: TaskId) -> Option<Subtask> {

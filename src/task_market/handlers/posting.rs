@@ -10,9 +10,8 @@ use crate::contract_net::message::Pricing;
 use crate::contract_net::plan::{self, PlanError};
 use crate::contract_net::terms::{Ratio, Terms};
 use crate::task_market::awards::skills::Skills;
-use crate::task_market::handlers::admission::Denial;
 use crate::task_market::rules::Rules;
-use crate::task_market::server::{self, Change, Definition, Known, Rejection, RequestExtension};
+use crate::task_market::server::{Change, Definition, Known};
 use crate::task_market::{Answer, Entry, Out, Posting, Refusal, TaskRef, TaskServer, Text};
 
 /// The reserve of a task without a price limit.
@@ -33,29 +32,17 @@ pub(crate) struct Plan {
     pub kind_bytes: u64,
 }
 
-/// A posting that isn't in the list yet.
-struct Draft<'a> {
-    posting: &'a Posting,
-    priority: i32,
-    kind: Option<Text>,
-}
-
 /// The new tasks of a request.
 #[derive(Default)]
 pub(crate) struct Drafts<'a> {
-    tasks: BTreeMap<TaskId, Draft<'a>>,
+    tasks: BTreeMap<TaskId, &'a Posting>,
     keys: BTreeMap<&'a str, TaskId>,
 }
 
 impl<R: Rules> TaskServer<R> {
     /// Adds all of these tasks, or none of them. Those that are in the list already stay as they are.
-    pub(crate) fn post(
-        &mut self,
-        tasks: &[Posting],
-        more: &RequestExtension,
-        out: &mut Out<R>,
-    ) -> Result<server::Answer, Denial> {
-        let Plan { numbers, known, new, has_new_needs, kinds, kind_bytes } = self.plan(tasks, more)?;
+    pub(crate) fn post(&mut self, tasks: &[Posting], out: &mut Out<R>) -> Result<Answer, Refusal> {
+        let Plan { numbers, known, new, has_new_needs, kinds, kind_bytes } = self.plan(tasks)?;
         self.admit_tasks(&new, kind_bytes)?;
         for definition in new {
             match (kinds.get(&definition.task), definition.priority) {
@@ -71,12 +58,10 @@ impl<R: Rules> TaskServer<R> {
     }
 
     /// The answer once the tasks are in the list. A key may be known from the same request.
-    pub(crate) fn posted(&self, numbers: Vec<TaskId>, known: Vec<Known>) -> server::Answer {
-        let mut answer = server::Answer::from(Answer::Posted(numbers));
+    pub(crate) fn posted(&self, numbers: Vec<TaskId>, known: Vec<Known>) -> Answer {
         let current =
             |known: Known| Known { status: self.status(known.task).unwrap_or(known.status), ..known };
-        answer.more.known = known.into_iter().map(current).collect();
-        answer
+        Answer::Posted { tasks: numbers, known: known.into_iter().map(current).collect() }
     }
 
     /// Those who wait may offer what was never needed before.
@@ -89,9 +74,7 @@ impl<R: Rules> TaskServer<R> {
     }
 
     /// Numbers the tasks in the order of the request, and sorts the new ones by their dependencies.
-    pub(crate) fn plan(&self, tasks: &[Posting], more: &RequestExtension) -> Result<Plan, Denial> {
-        let priority = |index: usize| more.priorities.get(index).copied().unwrap_or(0);
-        let kind = |index: usize| more.kinds.get(index).and_then(kinds::named);
+    pub(crate) fn plan(&self, tasks: &[Posting]) -> Result<Plan, Refusal> {
         let (mut drafts, mut next) = (Drafts::default(), self.list().next());
         let (mut numbers, mut repeated) = (Vec::with_capacity(tasks.len()), Vec::new());
         for (index, posting) in tasks.iter().enumerate() {
@@ -102,40 +85,37 @@ impl<R: Rules> TaskServer<R> {
             }
             // Only new tasks are checked. The server that took a known one may have had other options.
             self.check(posting)?;
-            let task = next.ok_or(Refusal::Full(self.options.list.tasks))?;
+            let task = next.ok_or(Refusal::OutOfNumbers)?;
             next = task.next();
             drafts.keys.extend(posting.key.as_deref().map(|key| (key, task)));
-            drafts.tasks.insert(task, Draft { posting, priority: priority(index), kind: kind(index) });
+            drafts.tasks.insert(task, posting);
             numbers.push(task);
         }
         let sorted = self.sort(&drafts)?;
         if !sorted.is_empty() && self.list().len() + sorted.len() > self.options.list.tasks {
-            return Err(Refusal::Full(self.options.list.tasks).into());
+            return Err(Refusal::Full(self.options.list.tasks));
         }
-        let has_new_needs = self.check_needs(drafts.tasks.values().flat_map(|draft| &draft.posting.needs))?;
-        let named = || drafts.tasks.iter().filter_map(|(task, draft)| Some((*task, draft.kind.as_ref()?)));
-        self.check_kinds(named().map(|(_, kind)| kind))?;
-        let kinds = named().map(|(task, kind)| (task, kind.clone())).collect();
-        let kind_bytes = named().map(|(_, kind)| kind.len() as u64).sum();
+        let has_new_needs = self.check_needs(drafts.tasks.values().flat_map(|posting| &posting.needs))?;
+        let named =
+            drafts.tasks.iter().filter_map(|(task, posting)| Some((*task, kinds::named(&posting.kind)?)));
+        let kinds: BTreeMap<_, _> = named.collect();
+        self.check_kinds(kinds.values())?;
+        let kind_bytes = kinds.values().map(|kind| kind.len() as u64).sum();
         let mut skills = self.list().skills().clone();
         let define = |(task, after)| {
-            let Draft { posting, priority, .. } = drafts.tasks[&task];
+            let posting = drafts.tasks[&task];
             Definition {
                 task,
                 terms: terms(posting, after, &mut skills),
                 entry: Entry::new(posting).into(),
-                priority,
+                priority: posting.priority,
             }
         };
         let compare = |index: usize| {
             let task = numbers[index];
-            let draft = drafts.tasks.get(&task).map(|draft| (draft.posting.clone(), draft.priority));
-            let differs = draft.or_else(|| self.posting_of(task)).is_none_or(|(known, known_priority)| {
-                known_priority != priority(index) || !self.is_same(&known, &tasks[index], &drafts)
-            });
-            let known_kind =
-                drafts.tasks.get(&task).map_or(self.state.named_kind(task), |it| it.kind.as_ref());
-            let differs = differs || known_kind != kind(index).as_ref();
+            let draft = drafts.tasks.get(&task).copied().cloned();
+            let known = draft.or_else(|| self.posting_of(task));
+            let differs = known.is_none_or(|known| !self.is_same(&known, &tasks[index], &drafts));
             let status = self.status(task).unwrap_or_default();
             Known { index: u32::try_from(index).unwrap_or(u32::MAX), task, status, differs }
         };
@@ -151,9 +131,9 @@ impl<R: Rules> TaskServer<R> {
     }
 
     /// The new tasks with their dependencies, each after those.
-    fn sort(&self, drafts: &Drafts<'_>) -> Result<Vec<(TaskId, BTreeSet<TaskId>)>, Denial> {
+    fn sort(&self, drafts: &Drafts<'_>) -> Result<Vec<(TaskId, BTreeSet<TaskId>)>, Refusal> {
         let resolve =
-            |(task, draft): (&TaskId, &Draft<'_>)| Ok((*task, self.dependencies(draft.posting, drafts)?));
+            |(task, posting): (&TaskId, &&Posting)| Ok((*task, self.dependencies(posting, drafts)?));
         let mut sorted = drafts.tasks.iter().map(resolve).collect::<Result<Vec<_>, Refusal>>()?;
         if sorted.iter().all(|(task, after)| after.last() < Some(task)) {
             return Ok(sorted);
@@ -169,13 +149,7 @@ impl<R: Rules> TaskServer<R> {
                 Ok(sorted)
             }
             Err(PlanError::Cycle(task) | PlanError::UnknownDependency { task, .. }) => {
-                let Posting { title, after, .. } = drafts.tasks[&task].posting;
-                let is_later = |after: &&TaskRef| {
-                    self.find(after, drafts).is_some_and(|it| drafts.tasks.contains_key(&it))
-                };
-                let after = after.iter().find(is_later).cloned().unwrap_or(TaskRef::Number(task));
-                let refusal = Refusal::UnknownDependency { title: title.clone(), after };
-                Err(Denial::Rejected(Rejection::Cycle(title.clone()), refusal))
+                Err(Refusal::Cycle(drafts.tasks[&task].title.clone()))
             }
         }
     }
@@ -206,12 +180,12 @@ impl<R: Rules> TaskServer<R> {
         posting.after.iter().map(resolve).collect()
     }
 
-    /// A task as it would be posted now, and its priority.
-    pub(crate) fn posting_of(&self, task: TaskId) -> Option<(Posting, i32)> {
+    /// A task as it would be posted now.
+    pub(crate) fn posting_of(&self, task: TaskId) -> Option<Posting> {
         let (entry, terms) = (self.list().entry(task)?, &self.ledger().task(task)?.terms);
         let (priority, used) =
             self.state.details(task).map_or((0, 0), |it| (it.priority, it.used_before_retry));
-        let posting = Posting {
+        Some(Posting {
             title: entry.title.clone(),
             input: entry.input.clone(),
             needs: entry.needs.clone(),
@@ -221,8 +195,9 @@ impl<R: Rules> TaskServer<R> {
             attempts: terms.rounds.get().saturating_sub(used).try_into().unwrap_or(terms.rounds),
             seconds: entry.seconds,
             key: entry.key.clone(),
-        };
-        Some((posting, priority))
+            priority,
+            kind: self.state.kind(task).into(),
+        })
     }
 
     fn is_same(&self, one: &Posting, other: &Posting, drafts: &Drafts<'_>) -> bool {

@@ -5,23 +5,18 @@ use alloc::vec::Vec;
 use super::size;
 use crate::contract_net::ids::{Money, TaskId};
 use crate::contract_net::ledger::Phase;
-use crate::task_market::handlers::admission::Denial;
 use crate::task_market::rules::Rules;
-use crate::task_market::server::{self, Counts, Status};
+use crate::task_market::server::{Counts, Status};
 use crate::task_market::touches::Effort;
 use crate::task_market::why::Supplies;
 use crate::task_market::{Answer, Refusal, TaskServer, View};
 
 impl<R: Rules> TaskServer<R> {
-    pub(crate) fn read(&self, task: TaskId) -> Result<server::Answer, Denial> {
+    pub(crate) fn read(&self, task: TaskId) -> Result<Answer, Refusal> {
         let view = self
             .view(task, &mut Supplies::new(), &mut Effort::default())
             .ok_or(Refusal::UnknownTask(task))?;
-        let mut answer = server::Answer::from(Answer::Task(view.into()));
-        answer.more.usage = Some(self.usage().into());
-        answer.more.details = alloc::vec![self.state.details(task).cloned()];
-        answer.more.waits.extend(self.wait_of(task).map(|until| (task, until)));
-        Ok(answer)
+        Ok(Answer::Task { view: view.into(), usage: self.usage() })
     }
 
     pub(crate) fn status(&self, task: TaskId) -> Option<Status> {
@@ -42,10 +37,12 @@ impl<R: Rules> TaskServer<R> {
             agent: holder.cloned(),
             price: known.award.map_or(Money::default(), |award| award.price),
             why: self.why(task, supplies, effort),
+            details: self.state.details(task).cloned(),
+            waits_until: self.wait_of(task),
         })
     }
 
-    pub(crate) fn page(&self, after: Option<TaskId>, most: u32, only: &[Status]) -> server::Answer {
+    pub(crate) fn page(&self, after: Option<TaskId>, most: u32, only: &[Status]) -> Answer {
         // A filter may pass over the whole list, so it must not look up each task's details.
         let status = |task, phase: Phase| {
             if phase == Phase::Bidding && self.queue.waits_for_subtasks(task) {
@@ -62,21 +59,16 @@ impl<R: Rules> TaskServer<R> {
     }
 
     /// The tasks that have changed since then, as many as fit into an answer.
-    pub(super) fn changes(&self, since: u64, effort: &mut Effort) -> server::Answer {
+    pub(super) fn changes(&self, since: u64, effort: &mut Effort) -> Answer {
         const MOST: usize = 100;
         let tasks = self.views(self.list().changes(since).take(MOST).map(|(_, task)| task), effort);
         let last = self.list().changes(since).take(tasks.len()).last();
         self.listing(tasks, last.map_or(self.list().version(), |(version, _)| version))
     }
 
-    fn listing(&self, tasks: Vec<View>, version: u64) -> server::Answer {
-        let details = tasks.iter().map(|view| self.state.details(view.task).cloned()).collect();
-        let waits = tasks.iter().filter_map(|view| Some((view.task, self.wait_of(view.task)?))).collect();
+    fn listing(&self, tasks: Vec<View>, version: u64) -> Answer {
         let (unfinished, last) = (self.list().unfinished(), self.list().last());
-        let mut answer = server::Answer::from(Answer::Tasks { tasks, version, unfinished, last });
-        (answer.more.usage, answer.more.counts) = (Some(self.usage().into()), Some(self.counts().into()));
-        (answer.more.details, answer.more.waits) = (details, waits);
-        answer
+        Answer::Tasks { tasks, version, unfinished, last, counts: self.counts(), usage: self.usage() }
     }
 
     fn counts(&self) -> Counts {
@@ -92,8 +84,7 @@ impl<R: Rules> TaskServer<R> {
         let (mut bytes, mut supplies) = (0, Supplies::new());
         let fits = |view: &View| {
             let is_first = bytes == 0;
-            bytes += size::encoded_view(view)
-                + self.state.details(view.task).map_or(0, |it| size::encoded_details(it));
+            bytes += size::encoded_view(view) + view.details.as_deref().map_or(0, size::encoded_details);
             is_first || bytes <= MOST
         };
         let view = |(place, task)| {

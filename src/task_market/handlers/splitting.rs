@@ -7,55 +7,56 @@ use alloc::vec::Vec;
 use super::size;
 use crate::contract_net::ids::{Digest, TaskId};
 use crate::contract_net::ledger::Phase;
-use crate::task_market::handlers::admission::Denial;
 use crate::task_market::handlers::amending::closure;
 use crate::task_market::handlers::posting::Plan;
 use crate::task_market::list::digest;
 use crate::task_market::rules::Rules;
-use crate::task_market::server::{self, Change, Details, Pause, Rejection, RequestExtension, Split};
-use crate::task_market::{Answer, Holding, Out, Posting, TaskServer, Text};
+use crate::task_market::server::{Change, Details, Pause, Report, Split};
+use crate::task_market::{Answer, Holding, Out, Posting, Refusal, TaskServer, Text};
 
 impl<R: Rules> TaskServer<R> {
     /// Adds the subtasks and ends the award, or does neither.
     pub(crate) fn split(
         &mut self,
-        (holding, tasks, note): (Holding, Vec<Posting>, Text),
-        more: RequestExtension,
+        holding: &Holding,
+        tasks: &[Posting],
+        note: Text,
+        report: Option<&Report>,
         out: &mut Out<R>,
-    ) -> Result<server::Answer, Denial> {
-        let (task, said, digest) = (holding.task, self.tenure(&holding, out)?, fingerprint(&tasks));
-        self.record_late_cost(&holding, more.report.as_deref(), out);
+    ) -> Result<Answer, Refusal> {
+        let (task, said, digest) = (holding.task, self.tenure(holding, out)?, fingerprint(tasks));
+        self.record_late_cost(holding, report, out);
         let splits = self.state.details(task).map_or(&[][..], |details| &details.splits);
         let is_this =
             |split: &&Split| (split.epoch, split.agent, split.digest) == (said.epoch, said.agent, digest);
         if let Some(split) = splits.iter().find(is_this).filter(|_| self.rules().recognises_repeated_split())
         {
-            return Ok(Answer::Posted(split.tasks.clone()).into());
+            return Ok(Answer::Posted { tasks: split.tasks.clone(), known: Vec::new() });
         }
         let Some(current) = self.holder(task).filter(|current| self.rules().split_counts(said, *current))
         else {
             self.confirm_stop(task, said, out);
-            return Err(self.over(&holding).into());
+            return Err(self.over(holding));
         };
         let earlier: usize = splits.iter().map(|split| split.tasks.len()).sum();
-        if tasks.is_empty() || earlier + tasks.len() > Details::MAX_SUBTASKS {
-            return Err(Rejection::SubtaskCount.into());
+        if tasks.is_empty() {
+            return Err(Refusal::EmptySplit);
+        }
+        if earlier + tasks.len() > Details::MAX_SUBTASKS {
+            return Err(Refusal::TooManySubtasks);
         }
         self.check_length(note.len())?;
-        let Plan { numbers, known, new, has_new_needs, kinds, kind_bytes } = self.plan(&tasks, &more)?;
+        let Plan { numbers, known, new, has_new_needs, kinds, kind_bytes } = self.plan(tasks)?;
         let dependencies = new.iter().flat_map(|definition| &definition.terms.after);
         if self.would_wait_for_itself(task, numbers.iter().chain(dependencies).copied()) {
-            return Err(Rejection::Cycle(
+            return Err(Refusal::Cycle(
                 self.list().entry(task).map(|it| it.title.clone()).unwrap_or_default(),
-            )
-            .into());
+            ));
         }
         // Otherwise the task would continue with the result of other work than it has asked for.
         let is_own = |other| splits.iter().any(|split| split.tasks.contains(&other));
         if let Some(known) = known.iter().find(|known| known.differs && !is_own(known.task)) {
-            return Err(
-                Rejection::KeyTaken(tasks[known.index as usize].key.clone().unwrap_or_default()).into()
-            );
+            return Err(Refusal::KeyTaken(tasks[known.index as usize].key.clone().unwrap_or_default()));
         }
         self.admit_split(&new, size::of_split(numbers.len()) + kind_bytes)?;
         let split = Split { epoch: said.epoch, agent: said.agent, tasks: numbers.clone(), digest }.into();
@@ -66,7 +67,7 @@ impl<R: Rules> TaskServer<R> {
             self.record(Change::SplitWithKinds { task, new, split, note, kinds }, out);
         }
         self.end_delay(task, out);
-        self.end_reported_attempt(task, current, more.report.as_deref(), out);
+        self.end_reported_attempt(task, current, report, out);
         self.resume_if_subtasks_ended(task, out);
         if has_new_needs {
             self.rejoin(out);

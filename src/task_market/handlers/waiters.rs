@@ -9,7 +9,6 @@ use crate::capabilities::Capabilities;
 use crate::contract_net::ids::AgentId;
 use crate::task_market::Ask;
 use crate::task_market::awards::team;
-use crate::task_market::server::Until;
 
 /// No two requests in `asking` have the same agent and identifier, and `asking_bytes` is the sum of their sizes.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -26,9 +25,9 @@ pub(crate) struct Waiters {
 pub(crate) struct Asking {
     pub(crate) request: u64,
     pub(crate) agent: AgentId,
+    /// The request without its bids, which are in `bids`.
     pub(crate) ask: Ask,
     pub(crate) bids: team::Bids,
-    pub(crate) until: Option<Until>,
     /// What the agent can do according to the ledger, or `None` while it has no room. To look that up for each of a
     /// thousand agents would take too long.
     pub(crate) offers: Option<Capabilities>,

@@ -4,11 +4,10 @@ use alloc::vec::Vec;
 use core::num::NonZeroU32;
 
 use super::size;
-use crate::task_market::handlers::admission::Denial;
 use crate::task_market::rules::Rules;
-use crate::task_market::server::{self, Exceeded, Until};
+use crate::task_market::server::{Purpose, Until};
 use crate::task_market::touches::Effort;
-use crate::task_market::{Answer, Asking, Out, TaskServer, Timer};
+use crate::task_market::{Answer, Asking, Out, Refusal, TaskServer};
 
 /// What an agent can expect, unless somebody posts or retries a task.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -39,9 +38,9 @@ impl<R: Rules> TaskServer<R> {
             None if !self.is_deciding() => self.stop_waiting(request, out),
             _ if !self.may_wait(self.waiters.asking_bytes()) => {
                 self.stop_asking(place, out);
-                self.deny(request, Denial::Exceeded(Exceeded::Waiting), out);
+                self.refuse(request, Refusal::NoRoomToWait(self.usage()), out);
             }
-            Some(seconds) => self.arm(Timer::Patience(request, seconds), out),
+            Some(seconds) => self.arm(Purpose::Patience(request, seconds), out),
             None => {} // The answer comes when the window or the search ends.
         }
     }
@@ -53,7 +52,7 @@ impl<R: Rules> TaskServer<R> {
 
     fn release(&self, asking: &Asking, out: &mut Out<R>) {
         if let Some(seconds) = NonZeroU32::new(asking.ask.seconds) {
-            self.disarm(Timer::Patience(asking.request, seconds), out);
+            self.disarm(Purpose::Patience(asking.request, seconds), out);
         }
     }
 
@@ -62,14 +61,15 @@ impl<R: Rules> TaskServer<R> {
         if let Some(place) = self.waiters.asking().iter().position(|asking| asking.request == request) {
             let asking = self.stop_asking(place, out);
             if !self.may_award() && asking.as_ref().is_some_and(|asking| self.has_task_for(asking)) {
-                return self.deny(request, Denial::Exceeded(Exceeded::Results), out);
+                return self.refuse(request, Refusal::NoRoomForResult(self.usage()), out);
             }
-            let mut answer = server::Answer::from(Answer::NoWork);
+            let mut answer = Answer::NoWork;
             if let Some(asking) = asking
                 && let Some(outlook) = self.outlook(&asking)
             {
-                answer.more.is_pending = outlook == Outlook::Work;
-                if !answer.more.is_pending {
+                if outlook == Outlook::Work {
+                    answer = Answer::Pending;
+                } else {
                     self.note_departure(asking.agent);
                 }
             }
@@ -81,7 +81,7 @@ impl<R: Rules> TaskServer<R> {
 
     /// `None` for an agent that waits regardless.
     pub(crate) fn outlook(&self, asking: &Asking) -> Option<Outlook> {
-        let (until, agent) = (asking.until?, self.ledger().agent(asking.agent)?);
+        let (until, agent) = (asking.ask.until?, self.ledger().agent(asking.agent)?);
         let is_needed = self.queue.needs().any(|needs| self.rules().is_capable(agent.capabilities, needs));
         Some(match until {
             _ if is_needed && self.queue.is_suspended() => Outlook::Work,
@@ -109,17 +109,17 @@ impl<R: Rules> TaskServer<R> {
             return self.answer(number, self.changes(since, &mut Effort::default()), out);
         };
         if !self.may_wait(self.waiters.watching_bytes() + size::REQUEST) {
-            return self.deny(number, Denial::Exceeded(Exceeded::Waiting), out);
+            return self.refuse(number, Refusal::NoRoomToWait(self.usage()), out);
         }
         self.waiters.watch(number, since, seconds);
-        self.arm(Timer::Patience(number, seconds), out);
+        self.arm(Purpose::Patience(number, seconds), out);
     }
 
     /// The watchers share the effort of one page. Each gets at least one change, and asks again for the rest.
     pub(crate) fn tell_watchers(&mut self, out: &mut Out<R>) {
         let mut effort = Effort::default();
         for (number, (since, seconds)) in self.waiters.take_outdated(self.list().version()) {
-            self.disarm(Timer::Patience(number, seconds), out);
+            self.disarm(Purpose::Patience(number, seconds), out);
             self.answer(number, self.changes(since, &mut effort), out);
         }
     }

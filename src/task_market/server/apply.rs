@@ -4,11 +4,12 @@ use alloc::vec::Vec;
 
 use crate::contract_net::ids::TaskId;
 use crate::contract_net::ledger::{Command, Phase, ReleaseReason};
-use crate::machine::Durable;
 use crate::task_market::handlers::size;
 use crate::task_market::server::state::{MAX_BRANCHES, Promises};
-use crate::task_market::server::{Attempt, Change, Definition, Details, Outcome, Pause, Policy, Split};
-use crate::task_market::{TaskList, Text, Write};
+use crate::task_market::server::{
+    Attempt, Change, Definition, Details, Outcome, Pause, Policy, Split, Write,
+};
+use crate::task_market::{TaskList, Text};
 
 impl Promises {
     pub(super) fn apply(&mut self, list: &mut TaskList, write: &Write) {
@@ -41,12 +42,13 @@ impl Promises {
                 self.record_attempt(list, *task, outcome, Some(why));
             }
             Write::Tidy { keep } => return self.tidy(list, |policy| policy.keep.max(*keep)),
+            Write::Change(change) => return self.change(list, change),
             Write::Post { .. } | Write::Join { .. } | Write::Command(_) => {}
         }
         list.apply(write);
     }
 
-    pub(super) fn change(&mut self, list: &mut TaskList, change: &Change) {
+    fn change(&mut self, list: &mut TaskList, change: &Change) {
         match change {
             Change::Upgrade(_) => {} // No machine writes this twice.
             Change::Policy(policy) => {

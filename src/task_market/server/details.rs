@@ -10,7 +10,7 @@ use crate::task_market::Text;
 use crate::task_market::handlers::size;
 use crate::task_market::server::Basis;
 
-/// Times are milliseconds since 1970, as [requests tell them](super::RequestExtension::now), and 0 if they are unknown.
+/// Times are milliseconds since 1970, as [requests tell them](crate::task_market::Dated::now), and 0 if they are unknown.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 #[non_exhaustive]
 pub struct Details {

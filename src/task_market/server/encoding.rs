@@ -3,30 +3,25 @@
 //! | type | version 1 | version 2 |
 //! |---|---|---|
 //! | [`State`] | a [`TaskList`] | [`TaskList::marker`], the version, the list, a record |
-//! | [`Write`] | the variants 0 to 5 | these, and the variant 6 with a [`Change`](super::Change) |
+//! | [`Write`](super::Write) | the variants 0 to 5 | these, and the variant 6 with a [`Change`](super::Change) |
 //! | a record | | the number of its fields, then these |
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 use core::fmt;
 
-use serde::de::value::EnumAccessDeserializer;
-use serde::de::{
-    self, DeserializeSeed, EnumAccess, IntoDeserializer, MapAccess, SeqAccess, VariantAccess, Visitor,
-};
+use serde::de::{self, MapAccess, SeqAccess, Visitor};
 use serde::ser::{SerializeMap, SerializeSeq};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::details::DetailsMap;
 use super::experience::Profiles;
-use super::request::Announcement;
 use super::state::Promises;
 use super::{
-    AnswerExtension, Attempt, Basis, Briefing, Candidate, Counts, Delay, Details, Edit, Estimate, Experience,
-    Known, Limits, Merge, Policy, Profile, Report, RequestExtension, Split, State, Subtask, Usage, VERSION,
-    Write,
+    Attempt, Basis, Briefing, Candidate, Counts, Delay, Details, Edit, Estimate, Experience, Known, Limits,
+    Merge, Policy, Profile, Report, Split, State, Subtask, Usage, VERSION,
 };
-use crate::task_market::{self, TaskList};
+use crate::task_market::TaskList;
 
 /// Encodes a struct so that it can gain fields at its end. Missing fields get their defaults, and last fields that have
 /// their defaults are left out. A field that the reader doesn't know is an error, so nothing is dropped in silence.
@@ -88,23 +83,6 @@ macro_rules! record {
 // Never reorder fields, or change their defaults.
 record!(Policy { lease, pricing, keep });
 record!(Promises { policies, leases, first_token, clock, details, heads, profiles });
-record!(Announcement { node, version, members, policy });
-record!(RequestExtension { announcement, now, until, report, priorities, only, action, kinds, bids });
-record!(AnswerExtension {
-    version,
-    lease,
-    usage,
-    exceeded,
-    briefings,
-    details,
-    counts,
-    known,
-    is_pending,
-    head,
-    rejection,
-    profiles,
-    waits
-});
 record!(Limits { bytes, agent_bytes });
 record!(Usage { tasks, results, agents, limits, is_paused });
 record!(Details {
@@ -206,70 +184,5 @@ impl<'de> Visitor<'de> for Reader<State> {
         }
         let list = parts.next_element()?.ok_or_else(|| missing(2))?;
         Ok(State { list, promises: Some(parts.next_element()?.ok_or_else(|| missing(3))?) })
-    }
-}
-
-/// The variants of a write of version 1, then the one that version 2 adds.
-const VARIANTS: &[&str] = &["post", "join", "deliver", "give_back", "command", "tidy", "change"];
-const CHANGE: usize = VARIANTS.len() - 1;
-
-impl Serialize for Write {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        match self {
-            Self::List(write) => write.serialize(to),
-            Self::Change(change) => {
-                to.serialize_newtype_variant("Write", CHANGE as u32, VARIANTS[CHANGE], change)
-            }
-        }
-    }
-}
-
-impl<'de> Deserialize<'de> for Write {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        from.deserialize_enum("Write", VARIANTS, WriteReader)
-    }
-}
-
-struct WriteReader;
-
-#[derive(Deserialize)]
-#[serde(variant_identifier, rename_all = "snake_case")]
-enum Variant {
-    Post,
-    Join,
-    Deliver,
-    GiveBack,
-    Command,
-    Tidy,
-    Change,
-}
-
-impl<'de> Visitor<'de> for WriteReader {
-    type Value = Write;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a write of a task list")
-    }
-
-    fn visit_enum<A: EnumAccess<'de>>(self, write: A) -> Result<Write, A::Error> {
-        match write.variant()? {
-            (Variant::Change, content) => content.newtype_variant().map(Write::Change),
-            (variant, content) => {
-                let again = EnumAccessDeserializer::new(Unread(variant as u32, content));
-                task_market::Write::deserialize(again).map(Write::List)
-            }
-        }
-    }
-}
-
-/// An enum whose variant was read already, for another reader.
-struct Unread<A>(u32, A);
-
-impl<'de, A: VariantAccess<'de>> EnumAccess<'de> for Unread<A> {
-    type Error = A::Error;
-    type Variant = A;
-
-    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, A), A::Error> {
-        Ok((seed.deserialize(self.0.into_deserializer())?, self.1))
     }
 }

@@ -7,7 +7,7 @@ use althing::contract_net::award::Pricing;
 use althing::contract_net::ids::BidId;
 use althing::contract_net::message::Bid;
 use althing::contract_net::{Money, TaskId};
-use althing::task_market::server::{self, Basis, Experience, Options, Report, State, Timer, Write};
+use althing::task_market::server::{Basis, Experience, Options, Report, State, Timer, Write};
 use althing::task_market::{Answer, Ask, Holding, Posting, Request, TaskServer};
 use althing::{Event, Machine, Op, Outbox};
 
@@ -58,7 +58,7 @@ impl Bench {
         Self { held: self.held, ..Self::start(self.options, self.machine.durable(), self.now) }
     }
 
-    fn perform(&mut self, mut out: Outbox<TaskServer>) -> Option<server::Answer> {
+    fn perform(&mut self, mut out: Outbox<TaskServer>) -> Option<Answer> {
         let mut latest = None;
         for op in out.drain() {
             match op {
@@ -69,7 +69,7 @@ impl Bench {
                 Op::Write(write) => self.writes.push(write),
                 Op::Output((number, answer)) => {
                     let agent = &self.requests[number as usize];
-                    if let Answer::Work(work) = &answer.answer {
+                    if let Answer::Work(work) = &answer {
                         let holding =
                             Holding { agent: (&**agent).into(), task: work.task, epoch: work.epoch };
                         self.held.insert(agent.clone(), holding);
@@ -84,21 +84,15 @@ impl Bench {
         latest
     }
 
-    fn step(&mut self, event: Event<TaskServer>) -> Option<server::Answer> {
+    fn step(&mut self, event: Event<TaskServer>) -> Option<Answer> {
         let mut out = Outbox::new();
         self.machine.step(event, &mut out);
         self.perform(out)
     }
 
-    pub(super) fn send(
-        &mut self,
-        agent: &str,
-        request: impl Into<server::Request>,
-    ) -> Option<server::Answer> {
-        let mut request = request.into();
-        request.more.now = self.now;
+    pub(super) fn send(&mut self, agent: &str, request: Request) -> Option<Answer> {
         self.requests.push(agent.into());
-        self.step(Event::Input((self.requests.len() as u64 - 1, request)))
+        self.step(Event::Input((self.requests.len() as u64 - 1, request.at(self.now))))
     }
 
     /// Goes to the next timer, or to `limit` if that comes first.
@@ -119,47 +113,45 @@ impl Bench {
         }
     }
 
-    pub(super) fn post_as(&mut self, posting: &Posting, kinds: &[&str]) -> server::Answer {
-        let mut request = server::Request::from(Request::Post(vec![posting.clone(); kinds.len()]));
-        request.more.kinds = kinds.iter().map(|kind| (*kind).into()).collect();
+    pub(super) fn post_as(&mut self, posting: &Posting, kinds: &[&str]) -> Answer {
+        let request =
+            Request::post(kinds.iter().map(|kind| Posting { kind: (*kind).into(), ..posting.clone() }));
         self.send("", request).expect("there is an answer")
     }
 
-    pub(super) fn post(&mut self, kinds: &[&str]) -> server::Answer {
+    pub(super) fn post(&mut self, kinds: &[&str]) -> Answer {
         self.post_as(
             &Posting { attempts: 99.try_into().expect("it is not 0"), ..Posting::new("", "") },
             kinds,
         )
     }
 
-    pub(super) fn asking(&self, agent: &str, cost: u64, bids: &[(&str, Bid)]) -> server::Request {
-        let ask = Ask {
+    pub(super) fn asking(&self, agent: &str, cost: u64, bids: &[(&str, Bid)]) -> Ask {
+        Ask {
+            bids: bids.iter().map(|(kind, bid)| ((*kind).into(), *bid)).collect(),
             cost: Money::new(cost),
             seconds: 100_000,
             ..Ask::new(agent, self.now + self.requests.len() as u64)
-        };
-        let mut request = server::Request::from(Request::Ask(ask));
-        request.more.bids = bids.iter().map(|(kind, bid)| ((*kind).into(), *bid)).collect();
-        request
+        }
     }
 
-    pub(super) fn ask(&mut self, agent: &str, cost: u64, bids: &[(&str, Bid)]) -> Option<server::Answer> {
-        self.send(agent, self.asking(agent, cost, bids))
+    pub(super) fn ask(&mut self, agent: &str, cost: u64, bids: &[(&str, Bid)]) -> Option<Answer> {
+        self.send(agent, Request::Ask(self.asking(agent, cost, bids)))
     }
 
     /// Delivers the agent's task, or reports a failure.
     pub(super) fn report(&mut self, agent: &str, is_done: bool, cost: Option<u64>) {
         let holding = self.held.remove(agent).expect("it has a task");
-        let mut request = server::Request::from(match is_done {
-            true => Request::Deliver(holding, "".into()),
-            false => Request::GiveBack { holding, failed: true, why: "".into() },
-        });
         let mut report = Report::default();
         report.cost = cost.map(Money::new);
-        request.more.report = Some(report.into());
+        let report = Some(report.into());
+        let request = match is_done {
+            true => Request::Deliver { holding, result: "".into(), report },
+            false => Request::GiveBack { holding, failed: true, why: "".into(), report },
+        };
         // A repeated report must not count again.
         for _ in 0..2 {
-            let answer = self.send(agent, request.clone()).map(Answer::from);
+            let answer = self.send(agent, request.clone());
             assert!(matches!(answer, Some(Answer::Accepted { .. } | Answer::GivenBack)), "{answer:?}");
         }
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use althing::contract_net::ledger::Phase;
 use althing::contract_net::{BidId, Money, TaskId};
-use althing::task_market::server::{self, Action, Options, Until};
+use althing::task_market::server::{Options, Until};
 use althing::task_market::{Ask, Config, Posting, Request, TaskRef};
 use althing_test_support::sized;
 use rand::{RngExt, SeedableRng};
@@ -89,10 +89,8 @@ fn a_last_attempt_does_not_wait_for_an_agent_that_has_hung_up_or_was_dismissed()
         bench.post_as(&posting(2), &["default"]);
         bench.ask("broken", 0, &[]);
 
-        let ask = Ask { call: Some(7), seconds: 60, ..Ask::new("healthy", 1) };
-        let mut request = server::Request::from(Request::Ask(ask));
-        request.more.until = until;
-        bench.send("healthy", request);
+        let ask = Ask { call: Some(7), seconds: 60, until, ..Ask::new("healthy", 1) };
+        bench.send("healthy", Request::Ask(ask));
         if until.is_none() {
             bench.send("healthy", Request::HangUp(7));
         }
@@ -110,7 +108,7 @@ fn a_last_attempt_does_not_wait_for_an_agent_that_has_declined_it() {
     bench.ask("healthy", 10, &[]);
 
     let holding = bench.held.remove("healthy").expect("it has the last attempt");
-    bench.send("healthy", Request::GiveBack { holding, failed: false, why: "".into() });
+    bench.send("healthy", Request::decline(holding, ""));
     assert_eq!(bench.task_of("broken"), Some(TASK));
 }
 
@@ -119,7 +117,7 @@ fn a_retry_forgives_the_earlier_failures() {
     let mut bench = with_last_attempt(&posting(1));
     assert_eq!(bench.task_of("broken"), None);
 
-    bench.send("", Action::Retry(TaskId::new(TASK)));
+    bench.send("", Request::Retry(TaskId::new(TASK)));
     assert_eq!(bench.task_of("broken"), Some(TASK));
 }
 

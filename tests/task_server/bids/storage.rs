@@ -3,8 +3,8 @@
 use std::iter::successors;
 
 use althing::Durable;
-use althing::task_market::Posting;
-use althing::task_market::server::{Action, Limits, MAX_KINDS, Reason, Request, State};
+use althing::task_market::server::{Limits, MAX_KINDS, Reason, Request, State};
+use althing::task_market::{Answer, Posting};
 
 use super::bench::{Bench, bid, learnt, lowest_bid};
 use crate::encoding::{assert_reversible, assert_storable};
@@ -15,15 +15,14 @@ fn experience_survives_encoding_parts_and_a_restore() {
     (0..300).for_each(|agent| bench.introduce(&agent.to_string(), 1, agent));
     bench.post(&["fix"]);
     bench.ask("7", 0, &[("fix", bid(3, 90, 100))]);
-    let mut split =
-        Request::from(Action::Split(bench.held["7"].clone(), vec![Posting::new("", "")], "".into()));
-    split.more.kinds = vec!["part".into()];
+    let subtask = Posting { kind: "part".into(), ..Posting::new("", "") };
+    let split = Request::split(bench.held["7"].clone(), [subtask], "");
     assert_reversible(&split);
     bench.send("7", split);
-    let work = bench.ask("7", 0, &[]).expect("the subtask is open");
-    assert_eq!(work.more.briefings[0].kind.as_deref(), Some("part"));
+    let Some(Answer::Work(work)) = bench.ask("7", 0, &[]) else { panic!("the subtask is open") };
+    assert_eq!(work.briefing.kind.as_deref(), Some("part"));
     bench.writes.iter().rev().take(20).for_each(assert_storable);
-    assert_reversible(&bench.send("", Action::Profiles(None)).expect("there is an answer"));
+    assert_reversible(&bench.send("", Request::Profiles(None)).expect("there is an answer"));
 
     let state = bench.machine.state();
     assert_reversible(state);

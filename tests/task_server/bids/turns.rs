@@ -28,10 +28,11 @@ fn refusals(
         if agent == WILLING {
             break;
         }
-        let mut request = server::Request::from(Request::GiveBack { holding, failed: false, why: "".into() });
-        let report = request.more.report.get_or_insert_default();
+        let mut report = server::Report::default();
         report.later = says_later();
         report.retry_after = Some(Duration::from_secs(1));
+        let request =
+            Request::GiveBack { holding, failed: false, why: "".into(), report: Some(report.into()) };
         bench.send(&agent, request);
         let (_, cost) = agents.iter().find(|(name, _)| *name == agent).expect("it has asked");
         bench.ask(&agent, *cost, &[]);

@@ -26,6 +26,11 @@ pub struct Audit {
 }
 
 impl Audit {
+    /// The files to audit. A program can replace those in an older format with translations.
+    pub fn files_mut(&mut self) -> &mut [PathBuf] {
+        &mut self.files
+    }
+
     /// Audits replicas of `M`, and prints the result.
     ///
     /// # Errors

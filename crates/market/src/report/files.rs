@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use althing::contract_net::ids::{Claim, Epoch, TaskId};
-use althing::task_market::server::{Options, Outcome};
-use althing::task_market::{Config, Timer};
+use althing::task_market::Config;
+use althing::task_market::server::{Options, Outcome, Purpose};
 use althing_table::text::shortened;
 
 use super::run::load;
@@ -81,7 +81,8 @@ pub(super) fn attribute(
 fn lock_times(run: &Run, names: &Names<'_>, settings: Settings) -> Result<Vec<Vec<Range<u64>>>, TooLarge> {
     // The server adds a margin to each lease, for drifting clocks and for the time to stop.
     let options = Options::new(Config::default(), settings.lease);
-    let lease = options.duration(Timer::Lease(TaskId::default(), Epoch::default(), Claim::default()));
+    let lease = options.duration(Purpose::Lease(TaskId::default(), Epoch::default(), Claim::default()));
+    let lease = lease.expect("a lease has a fixed duration");
     let longest = u64::try_from(lease.as_millis()).unwrap_or(u64::MAX);
     let mut locks = vec![Vec::new(); run.tasks.len()];
     for (task, times) in run.tasks.iter().zip(&mut locks) {

@@ -1,7 +1,10 @@
-//! `audit` replays the recordings of release 0.10.0 where it can, and never accuses that release of following its own rules.
+//! `audit` replays the recordings of earlier releases where it can, and never accuses a release of following its own rules.
 //!
 //! Release 0.10.0 wrote `tests/data/recordings-0.10.0`. `leader-1.jsonl` and `follower-1.jsonl` are from two of three
 //! founders, whose list stayed in version 1. `single-2.jsonl` is from a single server that restarted in version 2.
+//!
+//! The library of release 0.11.0 wrote `tests/data/recordings-0.11.0/single-2.jsonl`, as a single server with small limits.
+//! It has each request and each answer, and most refusals whose shapes have changed since.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -49,6 +52,28 @@ fn a_follower_in_version_1_and_a_leader_in_version_2_are_replayed() {
 }
 
 #[test]
+fn the_requests_and_answers_of_release_0_11_0_are_replayed_and_compared() {
+    let file = PathBuf::from("tests/data/recordings-0.11.0/single-2.jsonl");
+    let original = fs::read_to_string(&file).expect("it is text");
+    let (code, text) = audit(&[file]);
+    assert_eq!(code, Some(0), "{text}");
+
+    let folder = TempDir::new().expect("there is room");
+    let forged = folder.path().join("forged.jsonl");
+    for (fact, lie) in [
+        (r#""head":"c1""#, r#""head":"c2""#),
+        (r#""is_pending":true"#, r#""is_pending":false"#),
+        (r#""rejection":"subtask_count""#, r#""rejection":"too_many_kinds""#),
+    ] {
+        let line = 1 + original.lines().position(|line| line.contains(fact)).expect("it is recorded");
+        fs::write(&forged, original.replace(fact, lie)).expect("there is room");
+        let (code, text) = audit(std::slice::from_ref(&forged));
+        assert_ne!(code, Some(0), "{lie}: {text}");
+        assert!(text.contains(&format!("line {line} of {}", forged.display())), "{lie}: {text}");
+    }
+}
+
+#[test]
 fn only_a_server_of_this_release_violates_the_contract_by_a_difference() {
     let folder = TempDir::new().expect("there is room");
     let server = Server::start(&["--record", folder.path().to_str().expect("it is UTF-8")]);
@@ -59,7 +84,7 @@ fn only_a_server_of_this_release_violates_the_contract_by_a_difference() {
     assert_eq!(audit(&files).0, Some(0));
 
     let original = fs::read_to_string(&files[0]).expect("it is text");
-    let forged = original.replace(r#"{"posted":[1]}"#, r#"{"posted":[2]}"#);
+    let forged = original.replace(r#"{"posted":{"tasks":[1]"#, r#"{"posted":{"tasks":[2]"#);
     fs::write(&files[0], &forged).expect("there is room");
     let (code, text) = audit(&files);
     assert_eq!(code, Some(1), "{text}");

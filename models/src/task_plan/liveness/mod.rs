@@ -10,7 +10,7 @@ use std::time::Duration;
 use althing::contract_net::TaskId;
 use althing::contract_net::award::Pricing;
 use althing::task_market::server::{Options, Purpose};
-use althing::task_market::{self, Config, Rules};
+use althing::task_market::{Config, Rules};
 use althing::{Event, NodeId};
 
 use althing_check::bounds::BoundsError;
@@ -196,7 +196,7 @@ fn liveness<R: Rules>(bounds: &Bounds) -> Liveness<Team<R>> {
     let goals = goals.into_iter().filter(|(_, applies, _)| *applies);
     Liveness {
         expires: |timer, _| match timer {
-            Timer::Server(timer) if timer.purpose() == Purpose::List(task_market::Timer::Tidy) => 4,
+            Timer::Server(timer) if timer.purpose() == Purpose::Tidy => 4,
             Timer::Server(timer) if is_lease(timer.purpose()) => 3,
             Timer::Server(_) | Timer::Agent(_) => 1,
         },
@@ -230,5 +230,5 @@ fn purpose(event: &Event<Team<Broken>>) -> Option<Purpose> {
 }
 
 fn is_lease(purpose: Purpose) -> bool {
-    matches!(purpose, Purpose::List(task_market::Timer::Lease(..)))
+    matches!(purpose, Purpose::Lease(..))
 }

@@ -44,7 +44,7 @@ fn tasks(list: &TaskList, phase: Phase) -> impl Iterator<Item = &Task> {
 fn report<R: Rules>(step: &Step<'_, Single<R>>) -> Option<(Told, Answer)> {
     let Cause::Event(Event::Input(Input::Report(place, _))) = step.cause else { return None };
     let answer = step.performed.iter().find_map(|op| match op {
-        Op::Output((OTHER_REQUEST, answer)) => Some(answer.clone().into()),
+        Op::Output((OTHER_REQUEST, answer)) => Some(answer.clone()),
         _ => None,
     });
     step.before.outside.award(*place).zip(answer)
@@ -53,7 +53,8 @@ fn report<R: Rules>(step: &Step<'_, Single<R>>) -> Option<(Told, Answer)> {
 fn old_tokens_void<R: Rules>(step: &Step<'_, Single<R>>) -> bool {
     report(step).is_none_or(|(award, answer)| {
         award.restores == step.before.outside.restores
-            || (answer != Answer::Renewed && step.before.server.state() == step.after.server.state())
+            || (!matches!(answer, Answer::Renewed { .. })
+                && step.before.server.state() == step.after.server.state())
     })
 }
 

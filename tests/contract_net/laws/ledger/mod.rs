@@ -8,6 +8,7 @@ mod verdict;
 use althing::contract_net::ledger::Command;
 use althing::contract_net::{Ledger, Phase, Published};
 use althing::task_market::TaskList;
+use althing::task_market::server::State;
 use althing::{Capabilities, Durable};
 use althing_test_support::sized;
 
@@ -97,6 +98,6 @@ fn a_copy_equals_the_original(list: &TaskList) {
     let read: TaskList = serde_json::from_str(&stored).expect("it deserialises");
     assert_eq!(read.ledger(), list.ledger());
 
-    let sent = list.part_after(None).expect("a short list has one part");
-    assert_eq!(sent.ledger(), list.ledger());
+    let sent = State::from(list.clone()).part_after(None).expect("a short list has one part");
+    assert_eq!(sent.list().ledger(), list.ledger());
 }

@@ -6,8 +6,8 @@ use althing::contract_net::ledger::{Command, NoAward, ReleaseReason, Task, Unall
 use althing::contract_net::{
     AgentId, BidId, Digest, Epoch, Ledger, Money, Phase, Ratio, Round, TaskId, Tenure, Terms,
 };
-use althing::task_market::server::{Change, Outcome, Policy, State};
-use althing::task_market::{Entry, TaskList, Write};
+use althing::task_market::server::{Change, Outcome, Policy, State, Write};
+use althing::task_market::{Entry, TaskList};
 use althing::{Capabilities, Durable};
 use serde_json::json;
 
@@ -48,16 +48,16 @@ impl List {
     pub(super) fn perform(&mut self, act: &Act) {
         let write = match act.clone() {
             Act::Command(Command::Create { task, terms }) => {
-                Write::Post { task, terms, entry: Entry::default().into() }.into()
+                Write::Post { task, terms, entry: Entry::default().into() }
             }
             Act::Command(Command::Join { agent, capabilities, capacity }) => {
                 // The list needs a name for each agent. It would choose the capabilities itself.
                 let name = agent.to_string().into();
-                self.0.apply(&Write::Join { agent, name, can: BTreeSet::new(), capacity }.into());
-                Write::Command(Command::Join { agent, capabilities, capacity }).into()
+                self.0.apply(&Write::Join { agent, name, can: BTreeSet::new(), capacity });
+                Write::Command(Command::Join { agent, capabilities, capacity })
             }
             Act::Command(Command::Forget { task }) => Change::Forget(vec![task]).into(),
-            Act::Command(command) => Write::Command(command).into(),
+            Act::Command(command) => Write::Command(command),
             Act::Edit(task, terms) => {
                 // A definition has no public constructor.
                 let stored =
@@ -66,7 +66,7 @@ impl List {
             }
             Act::Revoke(task) => Change::Release(task, Outcome::Withdrawn, "".into()).into(),
             Act::Revive(tasks) => Change::Retry(tasks).into(),
-            Act::ForgetAgents => Write::Tidy { keep: u32::MAX }.into(),
+            Act::ForgetAgents => Write::Tidy { keep: u32::MAX },
         };
         self.0.apply(&write);
     }

@@ -1,13 +1,15 @@
 //! The command `audit`. It replays recordings with this release's task list, and other releases may have decided otherwise.
 
+mod old_format;
+
 use std::fs::File;
 use std::io::{BufRead, BufReader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use althing::task_market::TaskServer;
 use althing_check::audit::{AuditError, Violation};
 use althing_host::operator::{Audit, Error, Program};
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use serde::Deserialize;
 
 use crate::program::AlthingMarket;
@@ -16,8 +18,24 @@ use crate::program::AlthingMarket;
 const UNNAMED: &str = "althing-market 0.10.0 or earlier";
 
 /// Audits the recordings. If a server of another release did something else than this list, that is no violation.
-pub(crate) fn audit(audit: &Audit) -> Result<()> {
-    let Err(error) = audit.run::<TaskServer>() else { return Ok(()) };
+pub(crate) fn audit(mut audit: Audit) -> Result<()> {
+    let mut translations = Vec::new();
+    for file in audit.files_mut() {
+        let copy = old_format::translate(file)
+            .with_context(|| format!("cannot translate {} into a temporary file", file.display()))?;
+        if let Some(copy) = copy {
+            let original = std::mem::replace(file, copy.to_path_buf());
+            translations.push((copy, original));
+        }
+    }
+
+    let Err(mut error) = audit.run::<TaskServer>() else { return Ok(()) };
+    if let Some(file) = named_file(&mut error)
+        && let Some((_, original)) = translations.iter().find(|(copy, _)| **copy == **file)
+    {
+        file.clone_from(original);
+    }
+
     let own = format!("{} {}", AlthingMarket::NAME, AlthingMarket::VERSION);
     if let Some((file, line)) = difference(&error)
         && let Some(writer) = writer(file, line).filter(|writer| *writer != own)
@@ -29,6 +47,17 @@ pub(crate) fn audit(audit: &Audit) -> Result<()> {
         );
     }
     Err(error.into())
+}
+
+fn named_file(error: &mut Error) -> Option<&mut PathBuf> {
+    let Error::Audit(error) = error else { return None };
+    match &mut **error {
+        AuditError::Violated(Violation { file, .. })
+        | AuditError::Malformed { file, .. }
+        | AuditError::Version { file, .. }
+        | AuditError::Unreadable { file, .. } => Some(file),
+        AuditError::Nothing => None,
+    }
 }
 
 /// The file and the line that this list cannot read or would not have written. A broken invariant is wrong in every release.

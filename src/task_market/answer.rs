@@ -22,7 +22,7 @@ pub enum Answer {
         /// The postings whose keys were in the list already.
         known: Vec<Known>,
     },
-    /// The tasks that a retry has revived.
+    /// The tasks that a retry has revived. There are none if the task had not ended.
     Revived(Vec<TaskId>),
     /// The agent gets this task.
     Work(Box<Work>),
@@ -43,7 +43,7 @@ pub enum Answer {
         /// The price.
         paid: Money,
     },
-    /// The task no longer belongs to the agent.
+    /// The award that the agent has named is not in force. The agent may still hold the task under another award.
     GivenBack,
     /// The caller no longer waits.
     HungUp,

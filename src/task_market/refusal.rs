@@ -63,9 +63,17 @@ pub enum Refusal {
         /// How long it may be.
         most: usize,
     },
+    /// The name of an agent, a capability, a branch or a commit is too long.
+    #[error("{bytes} bytes are too many: this name may have {most}")]
+    NameTooLong {
+        /// Its length.
+        bytes: usize,
+        /// How long it may be.
+        most: usize,
+    },
     /// The list would have more than this many tasks.
     #[error(
-        "the list may have {0} tasks, including those that have ended: wait until some expire, or keep them for a shorter time"
+        "the list may have {0} tasks, including those that have ended: post fewer, wait until some expire, or keep them for a shorter time"
     )]
     Full(usize),
     /// The ledger can only tell so many capabilities apart.
@@ -100,10 +108,10 @@ pub enum Refusal {
     )]
     TooManyBranches,
     /// A split has no subtasks.
-    #[error("a split needs a subtask, and a task may have {} over all its splits", Details::MAX_SUBTASKS)]
+    #[error("a split needs a subtask")]
     EmptySplit,
     /// With this split, the task would have too many subtasks.
-    #[error("a split needs a subtask, and a task may have {} over all its splits", Details::MAX_SUBTASKS)]
+    #[error("a task may have {} subtasks over all its splits", Details::MAX_SUBTASKS)]
     TooManySubtasks,
     /// The name of a kind has this many bytes.
     #[error("the name of a kind has {0} bytes, but must have 1 to {MAX_KIND_BYTES}")]
@@ -122,7 +130,7 @@ pub enum Refusal {
     )]
     KeyTaken(Text),
     /// The new or edited tasks don't fit into [`Limits::bytes`](super::server::Limits::bytes).
-    #[error("the list has {} of {} bytes, and no room for these tasks: wait until some expire", .0.total(), .0.limits.bytes)]
+    #[error("the list has {} of {} bytes, and no room for these tasks: post less, or wait until some expire", .0.total(), .0.limits.bytes)]
     NoRoomForTasks(Usage),
     /// The agent could have a task, but its result might not fit into [`Limits::bytes`](super::server::Limits::bytes).
     #[error("the results have {} of {} bytes, and no room for another one: ask again when tasks have ended or expired", .0.results, .0.limits.bytes)]

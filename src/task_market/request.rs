@@ -10,7 +10,7 @@ use crate::contract_net::message::Bid;
 use crate::task_market::Text;
 use crate::task_market::server::{DEFAULT_KIND, Edit, Report, Status, Until};
 
-/// A request. Each one can be repeated without harm if its answer was lost.
+/// A request. If its answer was lost, it can be repeated without harm, except for a post of tasks without keys.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 pub enum Request {
@@ -54,7 +54,7 @@ pub enum Request {
     /// Whoever has asked for work with this [call](Ask::call) is gone, and had no answer. It no longer waits. If its agent got
     /// a task and cannot know of it, another one gets it.
     HangUp(u64),
-    /// Cancel a task, and with it all tasks that depend on it. Its agent confirms by giving it back.
+    /// Cancel a task and its subtasks. The tasks that depend on it fail. Its agent confirms by giving it back.
     Cancel(TaskId),
     /// Revive a failed or cancelled task, and those that failed because of it. If the task is only delayed, end its delay.
     Retry(TaskId),
@@ -142,7 +142,7 @@ impl Request {
         Self::HangUp(call)
     }
 
-    /// Cancels a task and its subtasks.
+    /// Cancels a task and its subtasks. The tasks that depend on it fail.
     pub fn cancel(task: TaskId) -> Self {
         Self::Cancel(task)
     }
@@ -270,8 +270,8 @@ pub struct Ask {
     pub call: Option<u64>,
     /// Ends the wait early when no work is to be expected.
     pub until: Option<Until>,
-    /// A bid for each kind of task. Other kinds get this request's cost, and all bids its identifier. The match is in
-    /// percent and the time in milliseconds; 0 means that the agent doesn't say.
+    /// A bid for each kind of task. For other kinds, the agent bids this request's cost. Each bid gets this request's
+    /// identifier. The match is in percent and the time in milliseconds; 0 means that the agent doesn't say.
     pub bids: BTreeMap<Text, Bid>,
 }
 

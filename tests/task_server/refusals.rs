@@ -68,8 +68,8 @@ fn every_refusal_names_its_real_cause() {
             causes.insert(name.chars().take_while(char::is_ascii_alphabetic).collect::<String>());
         }
     }
-    // These lists are too small for three causes. `plans` tests `TooManyBranches`, `bids` tests `TooManyKinds`, and
-    // `OutOfNumbers` is tested above.
+    // These lists and names are too small for four causes. `plans` tests `TooManyBranches`, `bids` tests `TooManyKinds`,
+    // `frames` tests `NameTooLong`, and `OutOfNumbers` is tested above.
     assert_eq!(causes.len(), 24, "only these causes occurred: {causes:?}");
 }
 

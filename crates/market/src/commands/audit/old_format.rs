@@ -17,6 +17,9 @@ use tempfile::{NamedTempFile, TempPath};
 /// Each line that needs a translation contains one of these.
 const MARKERS: [&str; 2] = [r#""more":{"#, r#""purpose":{"list":"#];
 
+/// Names and other texts had the same refusal. Only names had these limits, in bytes.
+const NAME_LIMITS: [u64; 2] = [1_000, 4_096];
+
 /// Writes a temporary translation with the same line numbers. Returns `None` if the file needs none, or cannot be read.
 pub(super) fn translate(file: &Path) -> io::Result<Option<TempPath>> {
     let lines = || File::open(file).map(|file| BufReader::new(file).split(b'\n'));
@@ -188,6 +191,9 @@ fn refusal(old: &Value, more: &Value, asked: Option<Asked>) -> Value {
         (("failed_dependency", tasks), _) => json!({ "retry_blocked": tasks }),
         (("subtask_count", _), _) if asked == Some(Asked::EmptySplit) => json!("empty_split"),
         (("subtask_count", _), _) => json!("too_many_subtasks"),
+        _ if NAME_LIMITS.iter().any(|limit| old["too_long"]["most"] == *limit) => {
+            json!({ "name_too_long": old["too_long"] })
+        }
         _ => or(&more["rejection"], old.clone()),
     }
 }
@@ -215,4 +221,18 @@ fn items(array: &Value) -> &[Value] {
 
 fn or(json: &Value, default: Value) -> Value {
     if json.is_null() { default } else { json.clone() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_name_is_told_from_a_long_text_by_its_limit() {
+        for (most, cause) in [(1_000, "name_too_long"), (4_096, "name_too_long"), (262_144, "too_long")] {
+            let lengths = json!({ "bytes": 300_000, "most": most });
+            let translated = refusal(&json!({ "too_long": lengths }), &json!({}), None);
+            assert_eq!(translated, json!({ cause: lengths }));
+        }
+    }
 }

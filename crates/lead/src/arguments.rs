@@ -59,7 +59,7 @@ pub(crate) struct Arguments {
 enum Command {
     /// Ask a voter on this computer whether it takes part, and who leads
     ///
-    /// The exit code is 0 if it takes part and knows a leader, and otherwise 1. In a rolling update, wait for 0 before you
+    /// The exit code is 0 if it takes part and knows a leader, and otherwise 1. In a rolling update of your program, wait for 0 before you
     /// restart the next voter.
     #[command(group = clap::ArgGroup::new("which").required(true))]
     Status {

@@ -52,7 +52,7 @@ impl LeaderWatch {
         *self.leader.borrow()
     }
 
-    /// Whether this voter takes part, and who leads. In a rolling update, restart the next voter only when this one takes part
+    /// Whether this voter takes part, and who leads. In a rolling update of your program, restart the next voter only when this one takes part
     /// and knows a leader.
     ///
     /// # Errors

@@ -23,9 +23,10 @@ const VERSION: u32 = 1;
 /// had not acknowledged, by the [tokens](crate::Lease::token) of their attempts. Work that has panicked, or whose result is
 /// not an `R`, has the [`Error::Failed`] that [`Manager::result`](super::Manager::result) would return.
 ///
-/// You need this only if the work is too costly to repeat. The manager never gets these results, and offers their jobs again
-/// about two seconds after its start, or later with a longer lease. Until then, [`Manager::state`](super::Manager::state) has
-/// the token of each such job. A job that is done had its result stored, and only the acknowledgement was lost.
+/// You need this only if the work is too costly to repeat, because the manager never gets these results. Start the manager
+/// without contractors. When an old award expires, the manager logs a warning with the job's key and the attempt's token.
+/// Keep the result of that token yourself, and [remove](super::Manager::remove) the job, so that it does not run again.
+/// If a job is done, its result was stored, and only the acknowledgement was lost.
 ///
 /// This function blocks, and changes no file.
 ///
@@ -48,7 +49,10 @@ pub fn unreported_results<R: Portable>(
     }
 
     let folder = ReadOnly::open(path).map_err(host_error)?;
-    let identity = folder.identity().map_err(host_error)?.ok_or_else(|| invalid("has no journal"))?;
+    let identity = folder
+        .identity()
+        .map_err(host_error)?
+        .ok_or_else(|| invalid("has no journal: name the contractor's own folder"))?;
 
     // An identity looks like "jobs word-count, n1, version 1".
     let owner = identity.rsplit_once(", version ").map_or(&*identity, |(owner, _)| owner);

@@ -12,6 +12,10 @@ use crate::servers::Cluster;
 fn a_wiped_server_is_refused_and_nothing_is_lost() {
     let mut cluster = Cluster::with_election_timeout(4, "200ms");
     ask_until(|| cluster.ask(2, "MEMBERS"), |members| members.contains("\"connected\":[0,1]"));
+    // The cluster is founded only when each server has met the others. A server that knows a leader has done so.
+    for id in 0..3 {
+        ask_until(|| cluster.ask(id, "INFO"), |info| !info.contains("leader:none"));
+    }
     cluster.kill(2);
     assert_eq!(cluster.insist(0, "SET a 1"), "+OK");
     [0, 1].into_iter().for_each(|id| cluster.kill(id));

@@ -1,5 +1,4 @@
 use std::cell::RefCell;
-use std::convert::Infallible;
 use std::io::ErrorKind;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
@@ -155,7 +154,7 @@ impl<F: StoredFile> Flavor for Parts<F> {
     type Output = ();
     // Each field of the state returns a result, so the error must be small.
     type PushError = Box<Error>;
-    type FinalizeError = Infallible;
+    type FinalizeError = !;
 
     fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Box<Error>> {
         for chunk in bytes.chunks(PART) {
@@ -171,7 +170,7 @@ impl<F: StoredFile> Flavor for Parts<F> {
         Ok(())
     }
 
-    fn finalize(self) -> Result<(), Infallible> {
+    fn finalize(self) -> Result<(), !> {
         Ok(())
     }
 }

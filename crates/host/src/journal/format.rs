@@ -11,7 +11,6 @@
 //! The contents are encoded by `postcard`, and decoded only if their checksum is right: `postcard` does not limit how deeply
 //! values are nested.
 
-use std::convert::Infallible;
 use std::hash::{BuildHasher, RandomState};
 use std::ops::Range;
 
@@ -141,20 +140,20 @@ impl Frame {
 /// `postcard` writes values into it.
 impl Flavor for Frame {
     type Output = ();
-    type PushError = Infallible;
-    type FinalizeError = Infallible;
+    type PushError = !;
+    type FinalizeError = !;
 
-    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Infallible> {
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), !> {
         self.bytes.extend_from_slice(bytes);
         Ok(())
     }
 
-    fn try_push(&mut self, byte: u8) -> Result<(), Infallible> {
+    fn try_push(&mut self, byte: u8) -> Result<(), !> {
         self.bytes.push(byte);
         Ok(())
     }
 
-    fn finalize(self) -> Result<(), Infallible> {
+    fn finalize(self) -> Result<(), !> {
         Ok(())
     }
 }

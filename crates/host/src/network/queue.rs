@@ -1,6 +1,5 @@
 //! What waits to be sent to a peer.
 
-use std::convert::Infallible;
 use std::sync::{Mutex, MutexGuard};
 
 use althing::machine::Value;
@@ -134,7 +133,7 @@ struct Room<'a> {
 impl Flavor for Room<'_> {
     type Output = ();
     type PushError = BufferFull;
-    type FinalizeError = Infallible;
+    type FinalizeError = !;
 
     fn try_extend(&mut self, bytes: &[u8]) -> Result<(), BufferFull> {
         if bytes.len() > self.end - self.bytes.len() {
@@ -148,7 +147,7 @@ impl Flavor for Room<'_> {
         self.try_extend(&[byte])
     }
 
-    fn finalize(self) -> Result<(), Infallible> {
+    fn finalize(self) -> Result<(), !> {
         Ok(())
     }
 }

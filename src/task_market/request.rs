@@ -88,6 +88,7 @@ pub enum Request {
 /// `request.into()`, and any other one [`Request::at`].
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+#[non_exhaustive]
 pub struct Dated {
     /// The request.
     pub request: Request,

@@ -7,8 +7,8 @@ use althing::Durable;
 use althing::contract_net::award::Pricing;
 use althing::contract_net::ledger::Phase;
 use althing::contract_net::{Epoch, TaskId};
-use althing::task_market::server::{Change, Options, Request, State, VERSION, Write};
-use althing::task_market::{Answer, Ask, Holding, Posting, TaskList};
+use althing::task_market::server::{Change, Options, State, VERSION, Write};
+use althing::task_market::{Answer, Ask, Holding, Posting, Request, TaskList};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 

@@ -3,8 +3,8 @@
 use std::iter::successors;
 
 use althing::Durable;
-use althing::task_market::server::{Limits, MAX_KINDS, Reason, Request, State};
-use althing::task_market::{Answer, Posting};
+use althing::task_market::server::{Limits, MAX_KINDS, Reason, State};
+use althing::task_market::{Answer, Posting, Request};
 
 use super::bench::{Bench, bid, learnt, lowest_bid};
 use crate::encoding::{assert_reversible, assert_storable};

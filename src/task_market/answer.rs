@@ -38,7 +38,7 @@ pub enum Answer {
         /// earlier.
         lease: Duration,
     },
-    /// The result counts. It is paid once, also if it is delivered again.
+    /// The result is accepted. The agent is paid only once, even if it delivers the result again.
     Accepted {
         /// The price.
         paid: Money,
@@ -85,7 +85,7 @@ pub enum Answer {
 pub struct Work {
     /// The task.
     pub task: TaskId,
-    /// The award. Say it when you renew or deliver.
+    /// The fencing token of the award. Pass it when you renew the lease or deliver the result.
     pub epoch: Epoch,
     /// What the agent will be paid.
     pub price: Money,
@@ -124,6 +124,6 @@ pub struct View {
     pub why: Option<Why>,
     /// Its priority, kind, attempts and subtasks, if it has any.
     pub details: Option<Arc<Details>>,
-    /// If it waits for a [better agent](super::server#bids): until when at most.
+    /// The deadline of its wait for a [better agent](super::server#bids), if it waits for one.
     pub waits_until: Option<u64>,
 }

@@ -90,7 +90,7 @@ pub enum Refusal {
     /// The task is in progress, or its agent has not stopped yet.
     #[error("an agent still works on task {0}: try again when it has stopped")]
     InProgress(TaskId),
-    /// The agent has [promised](super::Ask::MERGE_IDS) a merge, and delivers a result without one.
+    /// The agent [promised](super::Ask::MERGE_IDS) a merge when it asked for work, but its result has none.
     #[error("task {0} was awarded with the promise of a merge: deliver the result with its merge")]
     MergePromised(TaskId),
     /// The first task cannot be retried while the second one has no result.
@@ -138,8 +138,8 @@ pub enum Refusal {
     /// The agent or its capabilities don't fit into [`Limits::agent_bytes`](super::server::Limits::agent_bytes).
     #[error("the agents have {} of {} bytes: offer fewer capabilities, or use a name that the list knows", .0.agents, .0.limits.agent_bytes)]
     NoRoomForAgent(Usage),
-    /// The request would have to wait, and doesn't fit into [`Limits::agent_bytes`](super::server::Limits::agent_bytes)
-    /// with the others that do.
+    /// The request would have to wait, but the waiting requests would then exceed
+    /// [`Limits::agent_bytes`](super::server::Limits::agent_bytes).
     #[error("the requests that wait would have more than {} bytes: ask again later", .0.limits.agent_bytes)]
     NoRoomToWait(Usage),
     /// The list has used the highest number that a task can have.

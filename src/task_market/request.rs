@@ -84,8 +84,8 @@ pub enum Request {
     Profiles(Option<AgentId>),
 }
 
-/// A request with its time, which is the input of a [`TaskServer`](super::TaskServer). A host without a clock uses
-/// `request.into()`, and any other one [`Request::at`].
+/// A request with its time, which is the input of a [`TaskServer`](super::TaskServer). Create it with [`Request::at`], or
+/// with `request.into()` if your host has no clock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 #[non_exhaustive]

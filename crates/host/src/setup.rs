@@ -18,7 +18,7 @@ use crate::{log, node};
 
 const LOOKUP_PAUSE: Duration = Duration::from_millis(250);
 
-/// Who a voter of an election or the manager of a job queue is, and where it keeps its data.
+/// The identity and the data directory of an election's voter or a job queue's manager.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Setup {

@@ -24,7 +24,8 @@ const VERSION: u32 = 1;
 /// not an `R`, has the [`Error::Failed`] that [`Manager::result`](super::Manager::result) would return.
 ///
 /// You need this only if the work is too costly to repeat, because the manager never gets these results. Start the manager
-/// without contractors. When an old award expires, the manager logs a warning with the job's key and the attempt's token.
+/// without contractors. The folder has no keys, so call [`Manager::state`](super::Manager::state) for each job before the old
+/// awards expire, one and a half leases after the start. It returns the token of each running job.
 /// Keep the result of that token yourself, and [remove](super::Manager::remove) the job, so that it does not run again.
 /// If a job is done, its result was stored, and only the acknowledgement was lost.
 ///

@@ -8,7 +8,7 @@ use super::{loopback, node, start};
 use crate::support::{LONG, Log, ignore_stalls};
 
 const ADVICE: &str = "Stop all processes, upgrade them to the same release, and start them again";
-/// Node 0 of release 0.11.0 greets node 1 of the cluster "test", and offers the versions 1 to 1.
+/// The handshake that release 0.11.0 sends from node 0 to node 1 of the cluster "test". It supports only version 1.
 const RELEASED_GREETING: &[u8] = b"althing?\x0a\x00\x01\x01\x04test\x00\x01\x00";
 /// A greeting with the protocol 13,000, and with fields that this release does not know.
 const FUTURE_GREETING: &[u8] = b"althing?\x05\x00\xc8\x65\xff\xff\xff";

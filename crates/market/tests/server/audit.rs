@@ -3,8 +3,8 @@
 //! Release 0.10.0 wrote `tests/data/recordings-0.10.0`. `leader-1.jsonl` and `follower-1.jsonl` are from two of three
 //! founders, whose list stayed in version 1. `single-2.jsonl` is from a single server that restarted in version 2.
 //!
-//! The library of release 0.11.0 wrote `tests/data/recordings-0.11.0/single-2.jsonl`, as a single server with small limits.
-//! It has each request and each answer, and most refusals whose shapes have changed since.
+//! `tests/data/recordings-0.11.0/single-2.jsonl` is a recording of one server with small limits, made with release 0.11.0.
+//! It covers every kind of request and answer, and most of the refusals that need a translation.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -82,18 +82,18 @@ const MACHINES: [Machine; 5] = [
         name: "Manager",
         folder: "src/contract_net/manager",
         harness: "models/proof/harness/src/one_worker/manager.rs",
-        entries: "Manager::restart Manager::step Manager::serve_queue Manager::award_or_wait Manager::wait_for_others \
-                  Manager::wait_or_end_round Config::new Config::with_award Config::with_windows \
+        entries: "Manager::restart Manager::step Manager::serve_queue Manager::award_or_wait \
+                  Manager::close_without_award Config::new Config::with_award Config::with_windows \
                   Config::with_rules Manager::config",
         // `step` and `restart` call these.
         others: "Manager::start Manager::receive Manager::expire Manager::handle Manager::begin_round \
-                 Manager::leave Manager::end_bidding Manager::end_backoff Manager::stop_bidding \
-                 Manager::count_down_if_unwanted Manager::reject_bidders Manager::receive_answer Manager::put_back \
+                 Manager::leave Manager::end_bidding Manager::end_backoff Manager::end_round \
+                 Manager::review_round Manager::reject_bidders Manager::receive_answer \
                  Manager::award_best_bid Manager::award_choice Manager::send_award Manager::resend Manager::answer_claim \
                  Manager::begin_lease Manager::stop_timers Manager::answer_decline Manager::lease_ran_out \
                  Manager::answer_report Manager::clear Manager::cancel Manager::keep_things \
                  Manager::worker_has_stopped Manager::forget Manager::forget_if_unneeded Manager::raise_floor \
-                 Manager::send_floor Auction::ask Auction::start Auction::stop Auction::end_backoff Auction::lapse \
+                 Manager::send_floor Auction::ask Auction::end_backoff Auction::lapse \
                  Auction::renew_backoff Auction::remove Auction::answer",
     },
 ];

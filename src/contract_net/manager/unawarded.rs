@@ -1,0 +1,107 @@
+//! Decides what happens to a task that no bid has won: it waits in the queue, its time for bids runs, or its round ends
+//! (state table, close).
+
+use alloc::vec::Vec;
+
+use crate::contract_net::award::AwardRule;
+use crate::contract_net::ids::TaskId;
+use crate::contract_net::manager::auction::Stage;
+use crate::contract_net::manager::{Manager, Timer};
+use crate::contract_net::rules::Rules;
+use crate::node::NodeId;
+use crate::outbox::Effects;
+
+/// The event after which the manager reviews a round.
+#[derive(Clone, Copy)]
+pub(super) enum Trigger {
+    /// The round has begun, its backoff has ended, or a member has left.
+    Change,
+    /// The answers are in, and no bid has won.
+    Answers,
+    /// The time for bids is over, and no bid has won.
+    Deadline,
+}
+
+/// What the manager does with the round.
+#[derive(Clone, Copy, PartialEq)]
+enum Next {
+    /// The task waits in the queue, without [`Timer::Bids`].
+    Wait,
+    /// [`Timer::Bids`] starts, or keeps running.
+    CountDown,
+    /// The next round begins, or the task is given up.
+    EndRound,
+}
+
+/// A task is *awaited* while some contractor may still take it in this round, once that contractor has room or its turn.
+fn next(trigger: Trigger, stage: Stage, is_awaited: bool, is_backing_off: bool) -> Next {
+    match (trigger, stage) {
+        // The contractors that were asked can still answer.
+        (Trigger::Change, Stage::Open) => Next::CountDown,
+        // Waiting for room uses no round and no timer.
+        (_, _) if is_awaited => Next::Wait,
+        // A round lasts at least for its time for bids, even if everybody passes at once.
+        (Trigger::Answers, Stage::Open) => Next::CountDown,
+        // The end of the backoff triggers another review.
+        (_, _) if is_backing_off => Next::Wait,
+        (Trigger::Change | Trigger::Answers, Stage::Queued) => Next::CountDown,
+        (Trigger::Deadline, _) => Next::EndRound,
+    }
+}
+
+impl<A: AwardRule, R: Rules> Manager<A, R> {
+    /// Ends the bidding without a winner, because the answers are in or the time is over.
+    pub(super) fn close_without_award(
+        &mut self,
+        task: TaskId,
+        trigger: Trigger,
+        out: &mut impl Effects<Self>,
+    ) {
+        self.put_back(task);
+        self.review_round(task, trigger, out);
+    }
+
+    /// Applies [`next`] to the task's round.
+    pub(super) fn review_round(&mut self, task: TaskId, trigger: Trigger, out: &mut impl Effects<Self>) {
+        let view = self.config.view(&self.ledger, &self.kept);
+        // A member can leave while a task that it could do has no auction, but only under broken rules.
+        let Some(auction) = self.auctions.get_mut(&task) else { return };
+        let is_awaited = self.queue.is_awaited(task, auction, view);
+
+        match (next(trigger, auction.stage, is_awaited, auction.backoff().is_some()), auction.stage) {
+            (Next::EndRound, _) => return self.end_round(task, out),
+            (Next::Wait, Stage::Open) => {
+                auction.stage = Stage::Queued;
+                out.disarm(Timer::Bids(task));
+            }
+            (Next::CountDown, Stage::Queued) => {
+                auction.stage = Stage::Open;
+                out.arm(Timer::Bids(task));
+            }
+            (Next::Wait, Stage::Queued) | (Next::CountDown, Stage::Open) => {}
+        }
+
+        if !is_awaited {
+            self.queue.note_unwanted(task, view);
+        }
+    }
+
+    /// Returns a task that no bid has won to the queue. Its bids would expire there, so the bidders must be asked again.
+    ///
+    /// They get their Reject only when the round ends. One that is sent now could overtake the next announcement of this round,
+    /// and cancel the bid that answers it.
+    fn put_back(&mut self, task: TaskId) {
+        let (Some(auction), Some(known)) = (self.auctions.get(&task), self.ledger.task(task)) else { return };
+        let willing = auction.bids().filter(|(_, bid)| self.rules().is_affordable(bid.cost, known.reserve));
+
+        // If only the award rule stood in a bidder's way, asking that bidder again would change nothing.
+        let could_have_won =
+            |node: &NodeId| self.may_start(task, known) && self.may_win(task, known, (*node).into());
+        let (unchosen, lapsed): (Vec<_>, Vec<_>) = willing.map(|(node, _)| node).partition(could_have_won);
+
+        self.queue.put_back(task, &lapsed, &unchosen);
+        if let Some(auction) = self.auctions.get_mut(&task) {
+            auction.lapse(&lapsed);
+        }
+    }
+}

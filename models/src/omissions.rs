@@ -82,7 +82,6 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
         "a session is asked again without a limit, so the search needs one",
     ),
     (&["jobs"], "each message of the prologue arrived once", ONLY_IF_RELIABLE),
-    (&["jobs"], "more equal messages were sent", ONLY_IF_RELIABLE),
     (
         &["jobs"],
         "a link exceeds its capacity",
@@ -116,7 +115,7 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["task-list"],
-        "other numbers: input (8000, Request { request: Watch",
+        "other numbers: input (8000, Dated { request: Watch",
         "a watcher names only a version that the list has between two steps",
     ),
     (

@@ -1,5 +1,5 @@
-//! Decides what happens to a task that no bid has won: it waits in the queue, its time for bids runs, or its round ends
-//! (state table, close).
+//! Decides what happens to a task that no bid has won: it waits in the queue, counts down to its bid deadline, or ends
+//! its round. The state table calls this event "close".
 
 use alloc::vec::Vec;
 
@@ -18,7 +18,7 @@ pub(super) enum Trigger {
     Change,
     /// The answers are in, and no bid has won.
     Answers,
-    /// The time for bids is over, and no bid has won.
+    /// The bid deadline has passed, and no bid has won.
     Deadline,
 }
 
@@ -33,6 +33,8 @@ enum Next {
     EndRound,
 }
 
+/// Decides the round's next step.
+///
 /// A task is *awaited* while some contractor may still take it in this round, once that contractor has room or its turn.
 fn next(trigger: Trigger, stage: Stage, is_awaited: bool, is_backing_off: bool) -> Next {
     match (trigger, stage) {
@@ -40,7 +42,7 @@ fn next(trigger: Trigger, stage: Stage, is_awaited: bool, is_backing_off: bool) 
         (Trigger::Change, Stage::Open) => Next::CountDown,
         // Waiting for room uses no round and no timer.
         (_, _) if is_awaited => Next::Wait,
-        // A round lasts at least for its time for bids, even if everybody passes at once.
+        // A round never ends before its bid deadline, even if everybody passes at once.
         (Trigger::Answers, Stage::Open) => Next::CountDown,
         // The end of the backoff triggers another review.
         (_, _) if is_backing_off => Next::Wait,
@@ -50,7 +52,7 @@ fn next(trigger: Trigger, stage: Stage, is_awaited: bool, is_backing_off: bool) 
 }
 
 impl<A: AwardRule, R: Rules> Manager<A, R> {
-    /// Ends the bidding without a winner, because the answers are in or the time is over.
+    /// Closes an auction that has no winner, because all answers are in or the bid deadline has passed.
     pub(super) fn close_without_award(
         &mut self,
         task: TaskId,
@@ -64,7 +66,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
     /// Applies [`next`] to the task's round.
     pub(super) fn review_round(&mut self, task: TaskId, trigger: Trigger, out: &mut impl Effects<Self>) {
         let view = self.config.view(&self.ledger, &self.kept);
-        // A member can leave while a task that it could do has no auction, but only under broken rules.
+        // With the published rules, every open task has an auction. A mutant's rules may break that.
         let Some(auction) = self.auctions.get_mut(&task) else { return };
         let is_awaited = self.queue.is_awaited(task, auction, view);
 
@@ -86,15 +88,15 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         }
     }
 
-    /// Returns a task that no bid has won to the queue. Its bids would expire there, so the bidders must be asked again.
+    /// Puts a task without a winner back in the queue. Its bids would expire while it waits, so the bidders must bid again.
     ///
-    /// They get their Reject only when the round ends. One that is sent now could overtake the next announcement of this round,
-    /// and cancel the bid that answers it.
+    /// The bidders get their Reject only when the round ends. A Reject that is sent now could arrive after the next
+    /// announcement of this round, and cancel the new bid.
     fn put_back(&mut self, task: TaskId) {
         let (Some(auction), Some(known)) = (self.auctions.get(&task), self.ledger.task(task)) else { return };
         let willing = auction.bids().filter(|(_, bid)| self.rules().is_affordable(bid.cost, known.reserve));
 
-        // If only the award rule stood in a bidder's way, asking that bidder again would change nothing.
+        // If a bidder was eligible and the award rule still did not choose it, asking it again would change nothing.
         let could_have_won =
             |node: &NodeId| self.may_start(task, known) && self.may_win(task, known, (*node).into());
         let (unchosen, lapsed): (Vec<_>, Vec<_>) = willing.map(|(node, _)| node).partition(could_have_won);

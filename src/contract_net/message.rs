@@ -201,6 +201,9 @@ pub enum Ack {
     Accepted,
     /// The award is over: the contractor should stop, and is not paid.
     Stale,
+    /// The award is over, but the manager has no record of the task any more. So it cannot tell whether the result was accepted and
+    /// paid for. The manager's [`Agent::earned`](crate::contract_net::ledger::Agent::earned) includes the price if it was.
+    Forgotten,
 }
 
 impl Message {

@@ -22,7 +22,7 @@ pub struct Terms {
     /// How much the reserve grows after each round without an acceptable bid.
     pub escalation: Ratio,
     /// The maximum number of rounds. A round ends with an award that brings no result, or when nobody wants the task. Waiting for a
-    /// busy contractor uses none, so 1 means "try once".
+    /// busy or absent contractor uses none, so 1 means "try once".
     pub rounds: NonZeroU32,
     /// The tasks that must be done first.
     pub after: BTreeSet<TaskId>,
@@ -33,7 +33,7 @@ pub struct Terms {
     #[cfg_attr(feature = "serde", serde(default))]
     pub touches: BTreeSet<Arc<str>>,
     /// Whether it is safe to begin the task twice. If so, a contractor that crashed while working on it
-    /// resumes; otherwise it reports a failure.
+    /// resumes, once for each award; otherwise it reports a failure.
     pub idempotent: bool,
 }
 

@@ -237,9 +237,13 @@ impl<R: Rules> Contractor<R> {
             }
             return; // The award was settled before.
         };
-        if ack == Ack::Accepted && !matches!(promise.outcome, Some(Outcome::Done(_))) {
+        let has_result = matches!(promise.outcome, Some(Outcome::Done(_)));
+        if ack == Ack::Accepted && !has_result {
             return out.output(Output::Refused(Refusal::NotDone { task, epoch }));
         }
+        // Without a result, the contractor knows that it is not paid, even if the manager has forgotten the task.
+        let ack = if has_result { ack } else { Ack::Stale };
+
         let reported = promise.outcome.is_some();
         self.promises.record(Write::Settle(task), out);
         self.stop_work(task, out);

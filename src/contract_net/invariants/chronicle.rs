@@ -63,8 +63,8 @@ struct Story {
     is_result_told: bool,
     /// Whether the task was cancelled or given up.
     failed: bool,
-    /// Whether the manager has removed the task from its ledger.
-    is_forgotten: bool,
+    /// Whether the manager has created the task, and has not forgotten it.
+    is_in_ledger: bool,
     /// The first node to which the award of each epoch was sent.
     sent: BTreeMap<Epoch, NodeId>,
     /// The bids for this and later rounds, and the declines of current and later awards.
@@ -152,7 +152,7 @@ impl Chronicle {
         match command {
             Command::Create { task, terms } => drop(self.tasks.insert(*task, Story::of(terms))),
             Command::Join { .. } => {}
-            Command::Forget { task } => self.of(*task).is_forgotten = true,
+            Command::Forget { task } => self.of(*task).is_in_ledger = false,
             Command::Leave { agent } => {
                 for story in self.tasks.values_mut() {
                     story.heard.remove(agent);
@@ -306,8 +306,12 @@ impl Chronicle {
             Message::ReportAck { task, epoch, ack } => {
                 let own = Tenure { epoch, agent: AgentId::from(to) };
                 let story = self.of(task);
-                let was_accepted = story.accepted == Some(own) && !story.is_forgotten;
-                self.broken.accepted_current |= was_accepted != (ack == Ack::Accepted);
+                let is_true = match ack {
+                    Ack::Accepted => story.accepted == Some(own),
+                    Ack::Stale => story.accepted != Some(own),
+                    Ack::Forgotten => !story.is_in_ledger,
+                };
+                self.broken.accepted_current |= !is_true;
             }
             Message::Report { .. } | Message::Cancel { .. } | Message::Floor { .. } => {}
         }
@@ -362,7 +366,7 @@ impl Story {
     fn of(terms: &Terms) -> Self {
         let Terms { idempotent, ref after, rounds, .. } = *terms;
         let (round, last) = (Round::new(1), Round::new(rounds.get()));
-        Self { idempotent, after: after.clone(), round, last, ..Self::default() }
+        Self { idempotent, after: after.clone(), round, last, is_in_ledger: true, ..Self::default() }
     }
 
     fn forget_answers(&mut self) {

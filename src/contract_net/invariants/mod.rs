@@ -100,7 +100,7 @@ pub fn paid_once<'a, A: AwardRule, R: Rules>(
 }
 
 /// A result is accepted only from the agent and in the epoch of the award that is in force. And an agent is told
-/// that its result was accepted if, and only if, it was. The manager cannot tell that of a task that it has forgotten.
+/// that its result was accepted if, and only if, it was. For a task that is not in its ledger, the manager may say that it cannot tell.
 pub fn accepted_current(chronicle: &Chronicle) -> bool {
     !chronicle.broken().accepted_current
 }

@@ -11,7 +11,8 @@ use crate::contract_net::rules::Rules;
 /// Every timer runs that a participant needs, according to the tables of the [manager](crate::contract_net::manager#timers) and
 /// the [`contractor`]. Otherwise, it would wait forever for something that is lost.
 ///
-/// An open task needs no timer of its own while it waits for a full or paused member, or for another task.
+/// An open task needs no timer of its own while it waits for a full or paused member, for a member that can do it to join, or for
+/// another task.
 pub fn timers_run<A: AwardRule, R: Rules>(participant: &Participant<A, R>, running: &[Timer]) -> bool {
     match participant {
         Participant::Manager(manager) => of_manager(manager, running),
@@ -22,9 +23,13 @@ pub fn timers_run<A: AwardRule, R: Rules>(participant: &Participant<A, R>, runni
 fn of_manager<A: AwardRule, R: Rules>(manager: &Manager<A, R>, running: &[Timer]) -> bool {
     let runs = |timer: manager::Timer| running.contains(&timer.into());
     let mut nodes = manager.ledger().agents().map(|(agent, _)| agent.node());
-    let pauses_end = nodes.all(|node| !manager.is_paused(node) || runs(manager::Timer::Pause(node)));
+    let waits_end = nodes.all(|node| {
+        let pause = manager.is_paused(node).then_some(manager::Timer::Pause(node));
+        let recall = manager.recall(node).map(|doublings| manager::Timer::Recall(node, doublings));
+        pause.into_iter().chain(recall).all(runs)
+    });
 
-    pauses_end
+    waits_end
         && manager.ledger().tasks().all(|(id, task)| match task.phase {
             Phase::Bidding => manager.auction(id).is_some_and(|auction| {
                 let backoff = auction.backoff().map(|doublings| manager::Timer::Backoff(id, doublings));
@@ -52,8 +57,12 @@ fn may_wait<A: AwardRule, R: Rules>(
     let runs = |timer: manager::Timer| running.contains(&timer.into());
     let ledger = manager.ledger();
 
-    let mut able =
-        ledger.agents().filter(|(_, agent)| agent.is_member && agent.capabilities.covers(task.terms.needs));
+    let members = ledger.agents().filter(|(id, agent)| agent.is_member && id.node() != manager.id());
+    let mut able = members.filter(|(_, agent)| agent.capabilities.covers(task.terms.needs)).peekable();
+    if able.peek().is_none() {
+        return true;
+    }
+
     let waits_for_member = able.any(|(member, agent)| {
         // Each announced task may hold one of the member's free slots.
         let announced = ledger.tasks().filter(|(other, known)| {

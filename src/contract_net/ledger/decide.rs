@@ -118,7 +118,7 @@ impl<S: Survey> Case<'_, S> {
         price: Money,
     ) -> Result<Event, CommandError> {
         let known = self.in_round(rules, task, round)?;
-        if rules.award_epoch(known.epoch) != Some(tenure.epoch) {
+        if known.next_epoch(rules).is_none_or(|lowest| tenure.epoch < lowest) {
             return Err(CommandError::WrongEpoch { task, said: tenure.epoch, latest: known.epoch });
         }
         self.survey.may_start(rules, task, known, tenure.agent)?;
@@ -210,7 +210,12 @@ impl Task {
         }
     }
 
-    /// The epoch of the next award, or `None` if the epochs are used up.
+    /// Whether another round with a higher reserve follows if nobody wants the task in this one.
+    pub(crate) fn can_raise_reserve(&self) -> bool {
+        self.next_round().is_some() && self.next_reserve(NoAward::NoBid) > self.reserve
+    }
+
+    /// The lowest epoch for the next award, or `None` if the epochs are used up.
     pub(crate) fn next_epoch<R: Rules>(&self, rules: R) -> Option<Epoch> {
         rules.award_epoch(self.epoch)
     }

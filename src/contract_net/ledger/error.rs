@@ -57,8 +57,8 @@ pub enum CommandError {
         /// The current round.
         current: Round,
     },
-    /// The epoch of the award does not follow the latest one.
-    #[error("epoch {said} of task {task} does not follow its latest epoch, {latest}")]
+    /// The epoch of the award is not above the latest one.
+    #[error("epoch {said} of task {task} is not above its latest epoch, {latest}")]
     WrongEpoch {
         /// The task.
         task: TaskId,

@@ -72,12 +72,8 @@ impl Index {
         self.dependents.entry(on).or_default().insert(task);
     }
 
-    pub(super) fn open_to(&self, capabilities: Capabilities) -> impl Iterator<Item = TaskId> {
-        self.open
-            .iter()
-            .filter(move |(needs, _)| capabilities.covers(**needs))
-            .flat_map(|(_, tasks)| tasks)
-            .copied()
+    pub(super) fn open_with(&self, matches: impl Fn(Capabilities) -> bool) -> impl Iterator<Item = TaskId> {
+        self.open.iter().filter(move |(needs, _)| matches(**needs)).flat_map(|(_, tasks)| tasks).copied()
     }
 
     /// The groups of members that have these capabilities.

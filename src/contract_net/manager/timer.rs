@@ -7,7 +7,7 @@ use crate::contract_net::ids::{Claim, Epoch, TaskId};
 use crate::node::NodeId;
 use crate::relabel::Relabel;
 
-/// A backoff doubles at most this often, to eight leases.
+/// A backoff, or the wait before a recall, doubles at most this often, to eight leases.
 const MAX_DOUBLINGS: u8 = 5;
 
 /// The timers of a manager. [`Timer::duration`] says how long each runs.
@@ -23,13 +23,15 @@ pub enum Timer {
     /// this is `Claim::default()`. Late expiries are harmless, because they name their award and claim.
     /// But none may survive a restart, after which the manager uses these names again.
     Lease(TaskId, Epoch, Claim),
-    /// The task's backoff, which has doubled this many times, is over. Until then, its round cannot end without an award, and
-    /// contractors that have failed at it are not asked.
+    /// The task's backoff, which has doubled this many times, is over. Until then, its round cannot end without an award.
+    /// After the task's first failure, the contractor that failed is not asked meanwhile. From its second failure on, nobody is.
     Backoff(TaskId, u8),
     /// It is time to ask this contractor again. It was silent, or said that it was busy although the ledger shows a free slot.
     Pause(NodeId),
     /// The worker of this cancelled task must have stopped, so other tasks may touch its things.
     Stopping(TaskId),
+    /// It is time to ask this contractor again for a task that it has passed on. The wait has doubled this many times.
+    Recall(NodeId, u8),
 }
 
 impl Timer {
@@ -40,7 +42,9 @@ impl Timer {
         match self {
             Self::Bids(_) | Self::Resend(_) | Self::Pause(_) => lease / 4,
             Self::Lease(..) | Self::Stopping(_) => timing.wait(),
-            Self::Backoff(_, doublings) => lease / 4 * (1 << doublings.min(MAX_DOUBLINGS)),
+            Self::Backoff(_, doublings) | Self::Recall(_, doublings) => {
+                lease / 4 * (1 << doublings.min(MAX_DOUBLINGS))
+            }
         }
     }
 }

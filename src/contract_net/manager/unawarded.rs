@@ -22,6 +22,17 @@ pub(super) enum Trigger {
     Deadline,
 }
 
+/// Whether some contractor may still take the task in this round.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Outlook {
+    /// A contractor may take the task once it has room or its turn.
+    Awaited,
+    /// No member can do the task, or one that can has not answered. The task waits for it, or for a new member.
+    Absent,
+    /// All members that can do the task have passed or bid above the reserve. If the reserve can rise, some may be silent instead.
+    Unwanted,
+}
+
 /// What the manager does with the round.
 #[derive(Clone, Copy, PartialEq)]
 enum Next {
@@ -34,14 +45,12 @@ enum Next {
 }
 
 /// Decides the round's next step.
-///
-/// A task is *awaited* while some contractor may still take it in this round, once that contractor has room or its turn.
-fn next(trigger: Trigger, stage: Stage, is_awaited: bool, is_backing_off: bool) -> Next {
+fn next(trigger: Trigger, stage: Stage, outlook: Outlook, is_backing_off: bool) -> Next {
     match (trigger, stage) {
         // The contractors that were asked can still answer.
         (Trigger::Change, Stage::Open) => Next::CountDown,
-        // Waiting for room uses no round and no timer.
-        (_, _) if is_awaited => Next::Wait,
+        // Waiting for room or for an absent contractor uses no round and no write.
+        (_, _) if outlook != Outlook::Unwanted => Next::Wait,
         // A round never ends before its bid deadline, even if everybody passes at once.
         (Trigger::Answers, Stage::Open) => Next::CountDown,
         // The end of the backoff triggers another review.
@@ -68,9 +77,9 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         let view = self.config.view(&self.ledger, &self.kept);
         // With the published rules, every open task has an auction. A mutant's rules may break that.
         let Some(auction) = self.auctions.get_mut(&task) else { return };
-        let is_awaited = self.queue.is_awaited(task, auction, view);
+        let outlook = self.queue.outlook(task, auction, view);
 
-        match (next(trigger, auction.stage, is_awaited, auction.backoff().is_some()), auction.stage) {
+        match (next(trigger, auction.stage, outlook, auction.backoff().is_some()), auction.stage) {
             (Next::EndRound, _) => return self.end_round(task, out),
             (Next::Wait, Stage::Open) => {
                 auction.stage = Stage::Queued;
@@ -83,7 +92,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             (Next::Wait, Stage::Queued) | (Next::CountDown, Stage::Open) => {}
         }
 
-        if !is_awaited {
+        if outlook != Outlook::Awaited {
             self.queue.note_unwanted(task, view);
         }
     }

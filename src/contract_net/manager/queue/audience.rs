@@ -15,9 +15,10 @@ use crate::relabel::Relabel;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
 pub(super) struct Audience {
     needs: Capabilities,
+    /// The members that have passed in this round, or bid above the reserve.
     passed: BTreeSet<NodeId>,
     failures: Failures,
-    /// Whether the contractors that have failed at the task must wait for its backoff.
+    /// Whether the task has failed before, and its backoff runs.
     is_backing_off: bool,
 }
 
@@ -37,6 +38,14 @@ impl Audience {
         } else {
             self.passed.remove(&node);
         }
+    }
+
+    pub(super) fn has_passed(&self, node: NodeId) -> bool {
+        self.passed.contains(&node)
+    }
+
+    pub(super) fn passers(&self) -> impl Iterator<Item = NodeId> {
+        self.passed.iter().copied()
     }
 
     pub(super) fn end_backoff(&mut self) {
@@ -75,6 +84,11 @@ impl Audience {
         is_able && !self.passed.contains(&node) && self.is_turn_of(node, team, view)
     }
 
+    /// Whether this member has passed, and may be asked again.
+    pub(super) fn may_recall(&self, node: NodeId, team: &Team, view: View<'_, impl Rules>) -> bool {
+        self.has_passed(node) && self.is_turn_of(node, team, view)
+    }
+
     /// Whether another candidate has failed less often. A silent one does not count, because it may be dead.
     pub(super) fn prefers_another(&self, node: NodeId, team: &Team, view: View<'_, impl Rules>) -> bool {
         let failures = self.failures.of(node);
@@ -85,7 +99,9 @@ impl Audience {
 
     #[inline]
     fn is_turn_of(&self, node: NodeId, team: &Team, view: View<'_, impl Rules>) -> bool {
-        self.failures.of(node) == 0 || !self.is_backing_off && !self.prefers_another(node, team, view)
+        let must_back_off =
+            self.is_backing_off && view.rules.shares_backoff(self.failures.of(node), self.failures.total());
+        !must_back_off && !self.prefers_another(node, team, view)
     }
 }
 
@@ -95,8 +111,12 @@ impl Failures {
         *count = count.saturating_add(1);
     }
 
+    pub(super) fn total(&self) -> u32 {
+        self.0.values().copied().fold(0, u32::saturating_add)
+    }
+
     #[inline]
-    pub(super) fn of(&self, node: NodeId) -> u32 {
+    fn of(&self, node: NodeId) -> u32 {
         self.0.get(&node).copied().unwrap_or(0)
     }
 }

@@ -16,6 +16,7 @@
 
 mod audience;
 mod matching;
+mod recalls;
 mod team;
 mod things;
 mod tickets;
@@ -27,12 +28,14 @@ use crate::contract_net::ids::{AgentId, Round, TaskId};
 use crate::contract_net::ledger::{Event, Ledger, Task};
 use crate::contract_net::manager::auction::Auction;
 use crate::contract_net::manager::cancelled::Kept;
+use crate::contract_net::manager::unawarded::Outlook;
 use crate::contract_net::rules::Rules;
 use crate::node::NodeId;
 use crate::relabel::Relabel;
 
 use audience::{Audience, Failures};
 use matching::Lead;
+use recalls::Recall;
 use team::Team;
 use things::Things;
 use tickets::{Place, Spot, Ticket};
@@ -49,6 +52,8 @@ pub(super) struct Queue {
     /// The failures at the tasks that have not ended.
     failures: BTreeMap<TaskId, Failures>,
     team: Team,
+    /// The members that have been left with only tasks that they have passed on.
+    recalls: BTreeMap<NodeId, Recall>,
     things: Things,
     /// What [`Queue::propose`] has yet to look at. It is empty between two steps.
     leads: Vec<Lead>,
@@ -72,6 +77,8 @@ pub(super) enum Proposal {
     Ask { task: TaskId, nodes: Vec<NodeId> },
     /// Starts the timer that ends this contractor's pause.
     Pause(NodeId),
+    /// Asks this contractor again for the task, if there is one, and starts the wait before its next recall.
+    Recall { node: NodeId, task: Option<TaskId>, doublings: u8 },
 }
 
 /// What the manager tells the queue.
@@ -107,6 +114,15 @@ impl Queue {
         self.file(Ticket { place, audience, spot: holder.map_or(Spot::Waiting, Spot::Held) });
     }
 
+    /// Moves a task that has just entered the queue ahead of all others.
+    pub(super) fn move_to_front(&mut self, task: TaskId) {
+        if self.tickets.len() > 1
+            && let Some(ticket) = self.take(task)
+        {
+            self.file(Ticket { place: Place::front(task), ..ticket });
+        }
+    }
+
     /// Follows a change of the ledger.
     pub(super) fn observe(&mut self, event: Event, view: View<'_, impl Rules>) {
         match event {
@@ -140,11 +156,13 @@ impl Queue {
     pub(super) fn note_bid(&mut self, node: NodeId) {
         self.hear_from(node);
         self.team.reset_lookahead(node);
+        self.end_wait(node, 0);
     }
 
     /// Notes that the contractor does not want the task in this round. A slot that it holds for the task goes to the next one.
     pub(super) fn note_pass(&mut self, task: TaskId, node: NodeId) {
         self.hear_from(node);
+        self.delay_recall(node);
         let Some(mut ticket) = self.take(task) else { return };
 
         if ticket.spot == Spot::Held(node) {
@@ -153,6 +171,16 @@ impl Queue {
         }
         ticket.audience.set_passed(node, true);
         self.file(ticket);
+    }
+
+    /// Forgets the pass of a contractor that has left, so that it is asked at once if it joins again.
+    pub(super) fn forget_pass(&mut self, task: TaskId, node: NodeId) {
+        if self.tickets.get(&task).is_some_and(|ticket| ticket.audience.has_passed(node))
+            && let Some(mut ticket) = self.take(task)
+        {
+            ticket.audience.set_passed(node, false);
+            self.file(ticket);
+        }
     }
 
     /// Notes a refusal for lack of room. If the ledger shows room, no later change of it will tell when to ask again.
@@ -185,7 +213,7 @@ impl Queue {
         self.leads.push(Lead::Room(node));
     }
 
-    /// Lets the contractors that have failed at the task try again.
+    /// Lets the contractors that had to wait for the task's backoff bid for it.
     pub(super) fn end_backoff(&mut self, task: TaskId) {
         if let Some(mut ticket) = self.take(task) {
             ticket.audience.end_backoff();
@@ -207,7 +235,7 @@ impl Queue {
         self.file(Ticket { spot: Spot::Waiting, ..ticket });
     }
 
-    /// Lets younger tasks have the things of a task that nobody wants.
+    /// Lets younger tasks have the things of a task that no contractor is expected to take.
     pub(super) fn note_unwanted(&mut self, task: TaskId, view: View<'_, impl Rules>) {
         if let Some(ticket) = self.tickets.get(&task) {
             self.release_things(ticket.place, view);
@@ -255,21 +283,32 @@ impl Queue {
                 && auction.silent().all(|node| self.team.is_silent(node))
     }
 
-    /// Whether some contractor may still take the task in this round, once it has room or its turn.
-    pub(super) fn is_awaited(&self, task: TaskId, auction: &Auction, view: View<'_, impl Rules>) -> bool {
+    /// Whether some contractor may still take the task in this round.
+    pub(super) fn outlook(&self, task: TaskId, auction: &Auction, view: View<'_, impl Rules>) -> Outlook {
+        // With the published rules, every open task has a ticket. A mutant's rules may break that.
+        let Some(Ticket { audience, spot, .. }) = self.tickets.get(&task) else { return Outlook::Unwanted };
         let is_gone = |node: NodeId| self.team.is_silent(node) && auction.is_silent(node);
-        self.tickets.get(&task).is_some_and(|ticket| {
-            if matches!(ticket.spot, Spot::Held(_)) {
-                return true;
-            }
-            let mut left = ticket.audience.candidates(view).filter(|node| !is_gone(*node));
-            left.any(|node| view.rules.waits_for(self.team.has_room(node)))
-        })
+        let is_awaited = |node: NodeId| !is_gone(node) && view.rules.waits_for(self.team.has_room(node));
+        if matches!(spot, Spot::Held(_)) || audience.candidates(view).any(is_awaited) {
+            return Outlook::Awaited;
+        }
+
+        let has_pass = audience.passers().next().is_some();
+        let is_unstaffed = !has_pass && audience.candidates(view).next().is_none();
+        let is_absent = is_unstaffed || audience.candidates(view).any(is_gone);
+        // A higher reserve may win over those who have passed, so a dead member must not hold it down.
+        let is_raise_due = has_pass && view.ledger.task(task).is_some_and(Task::can_raise_reserve);
+
+        if is_absent && view.rules.waits_for_absent(is_raise_due) {
+            Outlook::Absent
+        } else {
+            Outlook::Unwanted
+        }
     }
 
-    /// How often this contractor has failed at the task.
-    pub(super) fn failures(&self, task: TaskId, node: NodeId) -> u32 {
-        self.failures.get(&task).map_or(0, |failures| failures.of(node))
+    /// How many awards of the task have ended without a result.
+    pub(super) fn failures(&self, task: TaskId) -> u32 {
+        self.failures.get(&task).map_or(0, Failures::total)
     }
 
     /// Whether the contractor was silent when it got this announcement, and its pause has run since.
@@ -301,6 +340,7 @@ impl Queue {
             self.put_back(task, &[], &[]);
         }
         self.team.update(node, view);
+        self.recalls.remove(&node);
         self.review_all_groups();
     }
 

@@ -22,6 +22,13 @@ pub(super) struct Place {
     pub(super) task: TaskId,
 }
 
+impl Place {
+    /// A place ahead of all ordinary tickets, whose numbers begin at 1.
+    pub(super) const fn front(task: TaskId) -> Self {
+        Self { number: 0, task }
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
 pub(super) enum Spot {
     /// The task waits for a contractor with room.

@@ -51,7 +51,7 @@ pub(crate) fn run(plan: &Plan, mut host: Host<Contractor>, promises: Promises) -
                         workers.log(Attempt { agent, task, epoch }, Progress::Accepted);
                     }
                     // Late messages are normal.
-                    Output::Settled { ack: Ack::Stale, .. } | Output::Refused(_) => {}
+                    Output::Settled { ack: Ack::Stale | Ack::Forgotten, .. } | Output::Refused(_) => {}
                 }
             }
 

@@ -265,6 +265,7 @@ fn of_manager_timer<R: Rules>(
         manager::Timer::Resend(_) => "award again",
         manager::Timer::Backoff(..) => "backoff ends",
         manager::Timer::Pause(_) => "pause ends",
+        manager::Timer::Recall(..) => "recall is due",
         manager::Timer::Stopping(_) => "a cancelled task frees its things",
         manager::Timer::Bids(task) => match phases(task) {
             (Some(Phase::Bidding), Some(Phase::Bidding)) if round(before, task) == round(after, task) => {

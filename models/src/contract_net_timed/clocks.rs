@@ -147,7 +147,10 @@ impl Clocks {
                 contractor::Timer::Bid(_) | contractor::Timer::Claim(_) | contractor::Timer::Report(_),
             )
             | Timer::Manager(
-                manager::Timer::Bids(_) | manager::Timer::Resend(_) | manager::Timer::Pause(_),
+                manager::Timer::Bids(_)
+                | manager::Timer::Resend(_)
+                | manager::Timer::Pause(_)
+                | manager::Timer::Recall(..),
             ) => Window::ANY,
         }
     }

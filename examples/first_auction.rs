@@ -11,7 +11,7 @@ use std::error::Error;
 use std::io::{Write, stdout};
 use std::num::NonZeroU32;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use althing::clock::Timing;
 use althing::contract_net::contractor::{self, Contractor, Input, Output};
@@ -60,7 +60,7 @@ fn main() -> ExitCode {
 
 /// Auctions all tasks, and returns their results in the order of the tasks.
 pub(crate) fn run(plan: &Plan, log: &mut dyn Write) -> Result<Vec<String>> {
-    let mut team = Team::new(plan, log);
+    let mut team = Team::new(plan, log)?;
     for (position, &name) in plan.agents.iter().enumerate() {
         team.join(NodeId::outside(position.try_into()?), name)?;
     }
@@ -147,16 +147,20 @@ struct Work {
 }
 
 impl<'a> Team<'a> {
-    fn new(plan: &'a Plan, log: &'a mut dyn Write) -> Self {
-        Self {
+    fn new(plan: &'a Plan, log: &'a mut dyn Write) -> Result<Self> {
+        // If agents outlive a ledger, a higher first epoch keeps the next ledger from accepting their old results.
+        let first_epoch = Epoch::new(UNIX_EPOCH.elapsed()?.as_micros().try_into()?);
+        let config = manager::Config::new(MANAGER).with_first_epoch(first_epoch);
+
+        Ok(Self {
             plan,
             log,
             now: Duration::ZERO,
-            manager: Node::start(manager::Config::new(MANAGER), manager::Timer::duration),
+            manager: Node::start(config, manager::Timer::duration),
             agents: BTreeMap::new(),
             last_holders: BTreeMap::new(),
             results: Vec::new(),
-        }
+        })
     }
 
     fn join(&mut self, id: NodeId, name: &'a str) -> Result<()> {
@@ -169,6 +173,7 @@ impl<'a> Team<'a> {
 
     fn tick(&mut self) -> Result<()> {
         self.run_manager();
+        self.stop_waiting_for_the_dead()?;
 
         for (id, mut agent) in std::mem::take(&mut self.agents) {
             if (self.plan.is_dead)(agent.name, self.now) {
@@ -197,6 +202,23 @@ impl<'a> Team<'a> {
                 _ => {} // The manager's outputs need no answer.
             }
         }
+    }
+
+    /// A task waits for an absent agent without end. No agent comes back here, so the host must end that wait.
+    fn stop_waiting_for_the_dead(&mut self) -> Result<()> {
+        // No message is lost here, so an agent that does not answer is dead. A real host would give it more time.
+        for node in (0..).map(NodeId::outside).take(self.plan.agents.len()) {
+            if self.manager.machine.is_silent(node) {
+                self.manager.input(manager::Input::Leave(node));
+            }
+        }
+
+        let unstaffed: Vec<TaskId> = self.manager.machine.unstaffed_tasks().collect();
+        for task in unstaffed {
+            self.manager.input(manager::Input::Cancel(task));
+            self.say(format!("no agent is left for {:?}", self.plan.task(task)))?;
+        }
+        Ok(())
     }
 
     fn run_agent(&mut self, id: NodeId, agent: &mut Agent) -> Result<()> {

@@ -1,8 +1,11 @@
 //! The manager's event loop. It gives the plan's agents and tasks to the machine, which does all the scheduling.
 
+use std::collections::BTreeSet;
+use std::time::UNIX_EPOCH;
+
 use althing::contract_net::ledger::{self, CommandError, Phase, ReleaseReason, UnallocatedReason};
 use althing::contract_net::manager::{Config, Input, Output};
-use althing::contract_net::{Ledger, Manager, Refusal, TaskId, Terms};
+use althing::contract_net::{Epoch, Ledger, Manager, Refusal, TaskId, Terms};
 use althing::{Capabilities, Event, Machine, Outbox};
 use anyhow::{Result, bail, ensure};
 
@@ -11,8 +14,10 @@ use super::{Plan, RESERVE};
 
 /// Runs the manager until it is shut down. After a restart, the plan supplies whatever the ledger lacks.
 pub(crate) fn run(plan: &Plan, mut host: Host<Manager>, ledger: Ledger) -> Result<()> {
+    // Even if the ledger is new, its epochs are then above those of the results that the agents have stored.
+    let first_epoch = Epoch::new(UNIX_EPOCH.elapsed()?.as_micros().try_into()?);
     let mut out = Outbox::new();
-    let mut machine = Manager::restart(Config::new(host.id), ledger, &mut out);
+    let mut machine = Manager::restart(Config::new(host.id).with_first_epoch(first_epoch), ledger, &mut out);
 
     for node in plan.agent_ids() {
         if machine.ledger().agent(node.into()).is_none() {
@@ -22,10 +27,21 @@ pub(crate) fn run(plan: &Plan, mut host: Host<Manager>, ledger: Ledger) -> Resul
     }
 
     let mut tasks = plan.task_ids();
+    let mut silent = BTreeSet::new();
     loop {
         for output in host.perform(&mut out, |timer| timer.duration(plan.timing))? {
-            if let Some(report) = describe(plan, &machine, output) {
+            if let Some(report) = describe(plan, output) {
                 host.report(report)?;
+            }
+        }
+
+        // A task can wait for a silent agent without end. For an agent that will not come back, send `Input::Leave`.
+        for node in plan.agent_ids() {
+            if !machine.is_silent(node) {
+                silent.remove(&node);
+            } else if silent.insert(node) {
+                let name = plan.agent(node).name;
+                host.report(Report::Warning(format!("{name} does not answer, so tasks may wait for it")))?;
             }
         }
 
@@ -70,7 +86,7 @@ fn terms(plan: &Plan, ledger: &Ledger, id: TaskId) -> Result<Terms> {
 }
 
 /// What the operator should hear of an output, if anything.
-fn describe(plan: &Plan, machine: &Manager, output: Output) -> Option<Report> {
+fn describe(plan: &Plan, output: Output) -> Option<Report> {
     let warn = |task, text| Report::Warning(format!("{:?} {text}", plan.task(task).name));
 
     match output {
@@ -86,15 +102,7 @@ fn describe(plan: &Plan, machine: &Manager, output: Output) -> Option<Report> {
             }
         }
         Output::Happened(ledger::Event::Reannounced { task, .. }) => {
-            let able = machine.ledger().able(plan.task(task).needs);
-            let silent = able.filter(|agent| machine.is_silent(agent.node()));
-            let names: Vec<&str> = silent.map(|agent| plan.agent(agent.node()).name).collect();
-
-            if names.is_empty() {
-                Some(warn(task, "has no bid within the reserve".to_owned()))
-            } else {
-                Some(warn(task, format!("waits for an answer from {}", names.join(", "))))
-            }
+            Some(warn(task, "has no bid within the reserve".to_owned()))
         }
         Output::Happened(ledger::Event::Unallocated { task, reason }) => {
             let cause = match reason {

@@ -285,7 +285,7 @@ fn a_silent_agent_is_named_and_its_tasks_do_not_block_the_others() -> Result<()>
     let mut run = Run::start(plan, File::sync_data)?;
     run.cluster.cut_off = Some(CHEAPEST);
     run.until(|run| !winners(&run.log, ordinary).is_empty())?;
-    run.until(|run| run.story().contains("warning: \"large\" waits for an answer from A"))?;
+    run.until(|run| run.story().contains("warning: A does not answer"))?;
 
     run.cluster.cut_off = None;
     run.finish(&[])

@@ -82,6 +82,18 @@ fn a_task_without_bids_fails_the_run_and_blocks_no_other() {
     assert_eq!(log.matches(" finishes ").count(), 3, "{log}");
 }
 
+#[test]
+fn the_run_ends_when_no_agent_is_left() {
+    let without_team = Plan { agents: &[], ..Plan::new() };
+    let all_dead = Plan { is_dead: |_, now| now >= Duration::from_secs(1), ..Plan::new() };
+
+    for plan in [without_team, all_dead] {
+        let (results, log) = run(&Plan { tasks: &["to be"], ..plan });
+        assert_eq!(results.unwrap_err(), "\"to be\" is cancelled");
+        assert_eq!(log.matches("no agent is left for \"to be\"").count(), 1, "{log}");
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(sized(12, 500)))]
 

@@ -28,7 +28,7 @@ impl ManagerConfig {
     }
 
     /// Sets the lowest token for new attempts. Pass the time in microseconds at each start, as `althing_host::jobs` does.
-    /// Then tokens keep growing even if the disk is new or an old copy.
+    /// Then tokens keep growing even if the disk is new or an old copy, and late messages for the lost disk are refused.
     #[must_use]
     pub fn with_first_token(self, token: u64) -> Self {
         Self { first_token: TaskId::new(token), ..self }

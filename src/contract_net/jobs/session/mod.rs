@@ -22,7 +22,8 @@
 //!    joining again does not.
 //! 3. **Batches count only in order, once, and on their link.** After a gap, a restart of the manager or the end of a lease,
 //!    the contractor joins again. It repeats its reports, and gives back the awards that it never got. No batch is resent on
-//!    a timer, so a slow connection does not fill up with copies of tasks and results.
+//!    a timer, so a slow connection does not fill up with copies of tasks and results. If the manager may lose its disk,
+//!    give each start a new [first token](super::ManagerConfig::with_first_token), which keeps its links apart from earlier ones.
 //! 4. **An award starts only if its bid is still true.** If other work has started since the bid, the contractor first asks its
 //!    application again. After a pass or a higher bid, it gives the award back.
 //!

@@ -158,6 +158,10 @@ impl TaskOutcome {
                 }
             }
             Some((Phase::Unallocated(reason), _)) => Fate::Unallocated { reason: why(market, reason) },
+            // The simulation cancels only the tasks that no agent can do.
+            Some((Phase::Cancelled, _)) => {
+                Fate::Unallocated { reason: why(market, UnallocatedReason::NobodyCapable) }
+            }
             Some((phase, _)) => Fate::Unallocated { reason: phase.to_string() },
             None => Fate::Unallocated { reason: "the manager refused the task".into() },
         };

@@ -28,6 +28,7 @@ pub fn run<A: AwardRule>(market: &Market, award: A) -> MarketOutcome {
     while simulation.open > 0 && simulation.advance() {
         simulation.deliver();
     }
+    simulation.cancel_unstaffed_tasks();
     MarketOutcome::of(market, simulation.manager.ledger(), &simulation.seen)
 }
 
@@ -124,6 +125,13 @@ impl<'a, A: AwardRule> Simulation<'a, A> {
             terms.rounds = terms.rounds.min(self.useful_rounds(number, task));
             self.tell_manager(Event::Input(manager::Input::Create { task: id(number), terms }));
             self.deliver();
+        }
+    }
+
+    /// Ends the tasks that no agent can do, and those that depend on them. The manager would let them wait for a new agent.
+    fn cancel_unstaffed_tasks(&mut self) {
+        for task in Vec::from_iter(self.manager.unstaffed_tasks()) {
+            self.tell_manager(Event::Input(manager::Input::Cancel(task)));
         }
     }
 

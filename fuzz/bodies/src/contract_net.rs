@@ -167,12 +167,13 @@ fn event(u: &mut Unstructured<'_>, it: &Node) -> Result<Event<Node>> {
         (0, Participant::Contractor(_)) => {
             Event::Input(Input::Contractor(of_contractor(u, task, round, epoch)?))
         }
-        (1, Participant::Manager(_)) => Event::Timer(Timer::Manager(match u.int_in_range(0..=5)? {
+        (1, Participant::Manager(_)) => Event::Timer(Timer::Manager(match u.int_in_range(0..=6)? {
             0 => manager::Timer::Bids(task),
             1 => manager::Timer::Resend(task),
             2 => manager::Timer::Backoff(task, u.int_in_range(0..=2)?),
             3 => manager::Timer::Pause(node(u.int_in_range(0..=4)?)),
             4 => manager::Timer::Stopping(task),
+            5 => manager::Timer::Recall(node(u.int_in_range(0..=4)?), u.int_in_range(0..=2)?),
             _ => manager::Timer::Lease(task, epoch, claim),
         })),
         (1, Participant::Contractor(_)) => Event::Timer(Timer::Contractor(match u.int_in_range(0..=3)? {
@@ -241,7 +242,7 @@ fn message(
         9 => Message::Decline { task, epoch },
         10 => Message::Report { task, epoch, outcome: outcome(u)? },
         11 => {
-            let ack = if u.arbitrary()? { Ack::Accepted } else { Ack::Stale };
+            let ack = *u.choose(&[Ack::Stale, Ack::Accepted, Ack::Forgotten])?;
             Message::ReportAck { task, epoch, ack }
         }
         12 => Message::Cancel { task, epoch },

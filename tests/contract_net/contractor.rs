@@ -302,10 +302,10 @@ fn a_repeated_award_is_answered_with_the_stored_result() {
     assert_eq!(worker.refused(), Some(Refusal::Epoch { task: TASK, said: Epoch::new(0), fence }));
 }
 
-/// Executing, Ack Stale or Cancel: the award is over, so the host must stop.
+/// Executing, Ack Stale, Ack Forgotten or Cancel: the award is over, so the host must stop.
 #[test]
 fn work_stops_when_the_award_is_over() {
-    for over in [ack(1, Ack::Stale), cancel(1)] {
+    for over in [ack(1, Ack::Stale), ack(1, Ack::Forgotten), cancel(1)] {
         let mut worker = Worker::executing();
         worker.hear(BOSS, over);
         let (task, epoch) = (TASK, Epoch::new(1));
@@ -376,20 +376,17 @@ fn after_a_restart_an_idempotent_task_is_claimed_again() {
     assert_eq!(worker.told(), [start(1)]);
 }
 
-/// At the highest count, another restart would repeat the numbers of earlier claims, so an old grant could count again.
+/// Held or Executing, any other restart: otherwise a task that kills its worker would never use up a round.
 #[test]
-fn work_fails_once_its_restarts_cannot_be_counted() {
-    let promise = Promise {
-        fence: Epoch::new(1),
-        idempotent: true,
-        start: u32::MAX - 1,
-        outcome: None,
-        settled: false,
-    };
-    let disk = serde_json::json!({ "tasks": { TASK.get().to_string(): promise } });
-    let disk = serde_json::from_value(disk).expect("it is a contractor's disk");
+fn an_idempotent_task_fails_at_its_second_restart() {
+    for (start, resumes) in [(0, true), (1, false), (u32::MAX, false)] {
+        let promise =
+            Promise { fence: Epoch::new(1), idempotent: true, start, outcome: None, settled: false };
+        let disk = serde_json::json!({ "tasks": { TASK.get().to_string(): promise } });
+        let disk = serde_json::from_value(disk).expect("it is a contractor's disk");
 
-    let worker = Worker::restart(Worker::new(1).config, disk);
-    assert_eq!(worker.works(), 1);
-    assert_eq!(worker.crash().sent(), [(BOSS, failed(1))]);
+        let worker = Worker::restart(Worker::new(1).config, disk);
+        assert_eq!(worker.works(), usize::from(resumes));
+        assert_eq!(worker.crash().sent(), [(BOSS, failed(1))]);
+    }
 }

@@ -1,6 +1,7 @@
 //! Counts what happened in a run.
 
-use althing::contract_net::ledger::{Event as Entry, ReleaseReason, UnallocatedReason};
+use althing::contract_net::ledger::{Command, Event as Entry, NoAward, ReleaseReason, UnallocatedReason};
+use althing::contract_net::participant::Write;
 
 /// How often each kind of event happened. The tests check that every kind did.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -11,9 +12,11 @@ pub(crate) struct Counts {
     pub(crate) expired: u32,
     pub(crate) accepted: u32,
     pub(crate) cancelled: u32,
-    pub(crate) nobody_capable: u32,
+    /// Tasks that were still open when the faults ended, and that no member could do.
+    pub(crate) unstaffed: u32,
     pub(crate) no_bid: u32,
     pub(crate) too_low: u32,
+    /// Rounds that have ended after an agent lacked room, whether or not they were the last.
     pub(crate) no_room: u32,
     pub(crate) dependency: u32,
     pub(crate) reannounced: u32,
@@ -39,14 +42,22 @@ impl Counts {
             Entry::Accepted { .. } => &mut self.accepted,
             Entry::Cancelled { .. } => &mut self.cancelled,
             Entry::Reannounced { .. } => &mut self.reannounced,
-            Entry::Unallocated { reason: UnallocatedReason::NobodyCapable, .. } => &mut self.nobody_capable,
+            Entry::Unallocated { reason: UnallocatedReason::NobodyCapable, .. } => {
+                panic!("a task that no member can do must wait: {entry:?}")
+            }
             Entry::Unallocated { reason: UnallocatedReason::NoBid, .. } => &mut self.no_bid,
             Entry::Unallocated { reason: UnallocatedReason::ReserveTooLow { .. }, .. } => &mut self.too_low,
-            Entry::Unallocated { reason: UnallocatedReason::NoRoom, .. } => &mut self.no_room,
+            Entry::Unallocated { reason: UnallocatedReason::NoRoom, .. } => return,
             Entry::Unallocated { reason: UnallocatedReason::Dependency(_), .. } => &mut self.dependency,
             Entry::Unallocated { reason: UnallocatedReason::Released(_), .. } => return,
         };
         *count += 1;
+    }
+
+    pub(crate) fn add_write(&mut self, write: &Write) {
+        if let Write::Manager(Command::Reannounce { why, .. } | Command::GiveUp { why, .. }) = write {
+            self.no_room += u32::from(*why == NoAward::NoRoom);
+        }
     }
 
     pub(crate) fn plus(&mut self, other: Self) {
@@ -62,7 +73,7 @@ impl Counts {
             &mut self.expired,
             &mut self.accepted,
             &mut self.cancelled,
-            &mut self.nobody_capable,
+            &mut self.unstaffed,
             &mut self.no_bid,
             &mut self.too_low,
             &mut self.no_room,

@@ -3,7 +3,9 @@
 use althing::Durable;
 use althing::contract_net::ledger::{Command, NoAward};
 use althing::contract_net::participant::{Disk, Input, Timer, Write};
-use althing::contract_net::{Claim, Epoch, Message, Money, Ratio, Round, TaskId, Terms, contractor, manager};
+use althing::contract_net::{
+    Ack, Claim, Epoch, Message, Money, Ratio, Round, TaskId, Terms, contractor, manager,
+};
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::subject::*;
@@ -19,7 +21,7 @@ fn values_survive_serialisation() {
     {
         survives(&message);
     }
-    for message in [decline(1), done(2), failed(3), ack(4, althing::contract_net::Ack::Stale), cancel(5)] {
+    for message in [decline(1), done(2), failed(3), ack(4, Ack::Stale), cancel(5)] {
         survives(&message);
     }
     survives(&Message::Floor { task: TASK });
@@ -45,6 +47,31 @@ fn values_survive_serialisation() {
     survives(&Input::from(contractor::Input::Failed { task: TASK, epoch: Epoch::new(1) }));
     survives(&Timer::from(manager::Timer::Lease(TASK, Epoch::new(2), Claim { start: 1, number: 2 })));
     survives(&Timer::from(contractor::Timer::Lease(TASK, Claim { start: 1, number: 2 })));
+}
+
+/// Hosts send acknowledgements between releases, and postcard writes the position of a variant.
+#[test]
+fn acknowledgements_and_timers_keep_their_encodings() {
+    for (ack, json, byte) in [
+        (Ack::Accepted, r#""accepted""#, 0),
+        (Ack::Stale, r#""stale""#, 1),
+        (Ack::Forgotten, r#""forgotten""#, 2),
+    ] {
+        assert_encodes(&ack, json, &[byte]);
+    }
+
+    assert_encodes(&manager::Timer::Stopping(TASK), r#"{"stopping":7}"#, &[5, 7]);
+    assert_encodes(&manager::Timer::Recall(node(3), 2), r#"{"recall":[3,2]}"#, &[6, 3, 2]);
+}
+
+fn assert_encodes<T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(
+    value: &T,
+    json: &str,
+    bytes: &[u8],
+) {
+    survives(value);
+    assert_eq!(serde_json::to_string(value).expect("it serialises"), json);
+    assert_eq!(postcard::to_vec(value).expect("it serialises"), bytes);
 }
 
 #[test]

@@ -72,7 +72,7 @@ impl Random {
             9 => Message::ReportAck {
                 task,
                 epoch,
-                ack: if self.percent(50) { Ack::Stale } else { Ack::Accepted },
+                ack: self.one_of([Ack::Accepted, Ack::Stale, Ack::Forgotten]),
             },
             10 => Message::Floor { task },
             _ => Message::Cancel { task, epoch },
@@ -81,7 +81,7 @@ impl Random {
 
     fn timer(&mut self) -> Timer {
         let task = self.task();
-        match self.below(10) {
+        match self.below(11) {
             0 => manager::Timer::Bids(task).into(),
             1 => manager::Timer::Resend(task).into(),
             2 => manager::Timer::Lease(task, Epoch::new(self.below(3)), self.claim()).into(),
@@ -91,6 +91,7 @@ impl Random {
             6 => manager::Timer::Backoff(task, self.one_of([0, 1, u8::MAX])).into(),
             7 => manager::Timer::Pause(node(self.below(4) as u8)).into(),
             8 => manager::Timer::Stopping(task).into(),
+            9 => manager::Timer::Recall(node(self.below(4) as u8), self.one_of([0, 1, u8::MAX])).into(),
             _ => contractor::Timer::Report(task).into(),
         }
     }

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
 use althing::contract_net::invariants::{
-    Chronicle, Hosts, accepted_once, dependencies_first, exclusive_execution, holds_on_standing_bid,
+    Chronicle, Hosts, accepted_current, accepted_once, dependencies_first, exclusive_execution,
+    holds_on_standing_bid,
 };
-use althing::contract_net::message::{Message, Offer, Outcome, Pricing};
+use althing::contract_net::message::{Ack, Message, Offer, Outcome, Pricing};
 use althing::contract_net::participant::{Config, Output};
 use althing::contract_net::{
     Bid, BidId, Digest, Epoch, Money, Published, Round, TaskId, Terms, contractor, manager,
@@ -205,6 +206,38 @@ fn a_host_may_get_a_result_late_but_only_once() {
 
     assert!(observe(&mut chronicle, Cause::Event(&report), &result));
     assert!(!observe(&mut chronicle, Cause::Event(&report), &result));
+}
+
+#[test]
+fn only_true_acknowledgements_pass() {
+    let mut chronicle = Chronicle::default();
+    let mut manager = manager_of([(TASK.get(), BTreeSet::new())], &mut chronicle);
+
+    let from_contractor = |message| Event::Message { from: node(1), message };
+    let report = Message::Report { task: TASK, epoch: Epoch::new(1), outcome: Outcome::Done(Digest::new(1)) };
+    let stages: [(Event<Node>, &[Ack]); 3] = [
+        (from_contractor(Message::Bid { task: TASK, round: ROUND, bid: bid(1, 5) }), &[Ack::Stale]),
+        (from_contractor(report), &[Ack::Accepted]),
+        (Event::Input(manager::Input::Forget(TASK).into()), &[Ack::Accepted, Ack::Forgotten]),
+    ];
+
+    for (event, true_acks) in stages {
+        step(&mut manager, event.clone(), &mut chronicle);
+        for ack in [Ack::Accepted, Ack::Stale, Ack::Forgotten] {
+            let message = Message::ReportAck { task: TASK, epoch: Epoch::new(1), ack };
+            let mut chronicle = chronicle.clone();
+            chronicle.observe(&Step {
+                node: node(0),
+                cause: Cause::Event(&from_contractor(report)),
+                before: &manager,
+                disk: &manager.durable(),
+                performed: &[Op::Send { to: node(1), message }],
+                after: &manager,
+                crashed: false,
+            });
+            assert_eq!(accepted_current(&chronicle), true_acks.contains(&ack), "{ack:?} after {event:?}");
+        }
+    }
 }
 
 #[test]

@@ -274,7 +274,7 @@ fn a_refusal_names_the_check_and_its_values() {
         (&open, award(7, 1, 1, 0, 5), "task 7 does not exist"),
         (&open, award(1, 1, 1, 0, 5), "task 1 is waiting for another task, so this is not possible"),
         (&open, award(0, 2, 1, 0, 5), "task 0 is in round 1, not in round 2"),
-        (&open, award(0, 1, 2, 0, 5), "epoch 2 of task 0 does not follow its latest epoch, 0"),
+        (&open, award(0, 1, 0, 0, 5), "epoch 0 of task 0 is not above its latest epoch, 0"),
         (&open, award(0, 1, 1, 7, 5), "agent 7 is not a member"),
         (&open, award(0, 1, 1, 1, 5), "task 0 needs the capabilities {1}, but agent 1 has {0}"),
         (&open, award(0, 1, 1, 0, 10), "the price of task 0 is 10, which is above its reserve of 9"),

@@ -129,7 +129,7 @@ fn breaks_from(known: u64, rules: impl Rules, host: Host, property: &str) {
 
 #[test]
 fn a_contractor_that_ignores_its_capacity_works_on_too_much() {
-    breaks_from(1_070, Mutant::EagerBidder, Host::Honest, "WithinCapacity");
+    breaks_from(2_515, Mutant::EagerBidder, Host::Honest, "WithinCapacity");
 }
 
 #[test]
@@ -170,22 +170,22 @@ fn a_manager_that_forgets_an_epoch_uses_it_twice() {
 
 #[test]
 fn a_contractor_that_forgets_its_fence_starts_twice() {
-    breaks_from(294, Published, Host::ForgetsPromises, "StartedOnce");
+    breaks_from(1_184, Published, Host::ForgetsPromises, "StartedOnce");
 }
 
 #[test]
 fn a_contractor_that_takes_an_award_again_starts_twice() {
-    breaks(Mutant::AwardTakenTwice, Host::Honest, "StartedOnce");
+    breaks_from(173, Mutant::AwardTakenTwice, Host::Honest, "StartedOnce");
 }
 
 #[test]
 fn a_decline_of_an_earlier_award_releases_the_current_one() {
-    breaks_from(281, Mutant::LateDecline, Host::Honest, "ReleaseOnDecline");
+    breaks_from(2_241, Mutant::LateDecline, Host::Honest, "ReleaseOnDecline");
 }
 
 #[test]
 fn a_late_report_completes_a_cancelled_task() {
-    breaks_from(158, Mutant::Resurrected, Host::Honest, "AcceptedCurrent");
+    breaks_from(446, Mutant::Resurrected, Host::Honest, "AcceptedCurrent");
 }
 
 #[test]
@@ -205,7 +205,7 @@ fn the_late_expiry_of_an_old_lease_ends_the_current_award() {
 
 #[test]
 fn a_failure_under_an_earlier_award_ends_the_current_one() {
-    breaks_from(167, Mutant::Zombie, Host::Honest, "ReleaseOnFailure");
+    breaks_from(212, Mutant::Zombie, Host::Honest, "ReleaseOnFailure");
 }
 
 #[test]

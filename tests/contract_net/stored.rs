@@ -24,7 +24,7 @@ use crate::subject::*;
 /// | 7 | contractor 2 has failed at it; a restart has begun its round 3 |
 const LEDGER: &str = include_str!("data/ledger-1.json");
 
-/// Tasks 0 and 3 are declined, and 1 and 4 are settled. The result of 2 is not acknowledged. Task 5 is idempotent and has begun.
+/// Tasks 0 and 3 are declined, and 1 and 4 are settled. The result of 2 is not acknowledged. Task 5 is idempotent, and was resumed once.
 const PROMISES: &str = include_str!("data/promises-1.json");
 
 const EPOCH: Epoch = Epoch::new(1);
@@ -107,10 +107,8 @@ fn the_writes_of_version_1_lead_to_its_promises() {
 fn a_contractor_goes_on_with_promises_of_version_1() {
     let mut worker = worker(open(PROMISES));
     let report = Message::Report { task: id(2), epoch: EPOCH, outcome: Outcome::Done(Digest::new(9)) };
-    assert_eq!(
-        worker.sent_to(BOSS),
-        [report, Message::Claim { task: id(5), epoch: EPOCH, claim: number(2, 1) }]
-    );
+    let failure = Message::Report { task: id(5), epoch: EPOCH, outcome: Outcome::Failed };
+    assert_eq!(worker.sent_to(BOSS), [report, failure], "task 5 has used up its one resumption");
 
     worker.hear(BOSS, Message::ReportAck { task: id(2), epoch: EPOCH, ack: Ack::Accepted });
     worker.hear(BOSS, Message::Floor { task: id(9) });

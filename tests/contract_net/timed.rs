@@ -273,7 +273,7 @@ impl<R: Rules> World<R> {
         let duration = match timer {
             Timer::Manager(manager::Timer::Bids(_)) => 5,
             Timer::Manager(manager::Timer::Resend(_) | manager::Timer::Backoff(..)) => 10,
-            Timer::Manager(manager::Timer::Pause(_)) => 3,
+            Timer::Manager(manager::Timer::Pause(_) | manager::Timer::Recall(..)) => 3,
             Timer::Manager(manager::Timer::Lease(..) | manager::Timer::Stopping(_)) => self.lease,
             Timer::Contractor(contractor::Timer::Claim(_)) => 7,
             Timer::Contractor(contractor::Timer::Lease(..)) => LEASE,

@@ -131,7 +131,8 @@ fn one_round_is_enough_beside_cancelled_tasks_and_slow_bidders() {
     }
 }
 
-/// The longest time for which a task is open, while an agent that would finish it has room.
+/// The longest time for which a task is open, while an agent that would finish it has room. A backoff that the whole team shares
+/// does not count.
 fn longest_wait_beside_room(workload: &Workload) -> u64 {
     let mut host = Host::new(workload);
     let mut since = BTreeMap::new();
@@ -143,6 +144,7 @@ fn longest_wait_beside_room(workload: &Workload) -> u64 {
             host.ledger().agent(AgentId::new(*agent as u32 + 1)).is_some_and(|it| it.has_room())
         };
         let open = (0..workload.tasks.len()).filter(|task| host.phase(*task) == Some(Phase::Bidding));
+        let open = open.filter(|task| !host.is_in_shared_backoff(*task));
         let pairs =
             open.flat_map(|task| workload.finishers(task).filter(has_room).map(move |agent| (task, agent)));
 
@@ -212,7 +214,8 @@ fn a_contractor_that_has_failed_loses_to_any_that_has_failed_less() {
 
         let host = Host::run(&workload, END);
         assert_all_done(&workload, &host);
-        assert!(host.ledger().tasks().all(|(_, task)| task.phase.is_terminal()), "seed {seed}");
+        let open = (0..workload.tasks.len()).filter(|task| host.phase(*task) == Some(Phase::Bidding));
+        assert_eq!(Vec::from_iter(open), host.unstaffed_tasks(), "seed {seed}");
 
         let mut failures = vec![vec![0; workload.agents.len()]; workload.tasks.len()];
         for shift in &host.shifts {

@@ -6,7 +6,7 @@ use std::num::NonZeroU32;
 use althing::clock::Timing;
 use althing::contract_net::participant::{Config, Disk, Input, Output, Participant, Timer};
 use althing::contract_net::{
-    Bid, BidId, Digest, Epoch, Ledger, Money, Phase, TaskId, contractor, ledger, manager,
+    Bid, BidId, Digest, Epoch, Ledger, Manager, Money, Phase, TaskId, contractor, ledger, manager,
 };
 use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
 
@@ -145,6 +145,27 @@ impl<'a> Host<'a> {
 
     pub(super) fn phase(&self, task: usize) -> Option<Phase> {
         self.ledger().task(TaskId::new(task as u64)).map(|known| known.phase)
+    }
+
+    pub(super) fn manager(&self) -> &Manager {
+        self.nodes[0].machine.manager().expect("node 0 is the manager")
+    }
+
+    /// In ascending order.
+    pub(super) fn unstaffed_tasks(&self) -> Vec<usize> {
+        let mut tasks = Vec::from_iter(self.manager().unstaffed_tasks().map(|task| task.get() as usize));
+        tasks.sort_unstable();
+        tasks
+    }
+
+    /// Whether the task backs off, and has failed more than once.
+    pub(super) fn is_in_shared_backoff(&self, task: usize) -> bool {
+        let id = TaskId::new(task as u64);
+        let failures = self
+            .events
+            .iter()
+            .filter(|(_, event)| matches!(event, ledger::Event::Released { task, .. } if *task == id));
+        self.manager().auction(id).is_some_and(|auction| auction.backoff().is_some()) && failures.count() > 1
     }
 
     pub(super) fn count_done(&self) -> usize {

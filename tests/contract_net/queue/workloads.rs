@@ -1,7 +1,6 @@
 //! Typical workloads, each with its right result.
 
 use althing::contract_net::Phase;
-use althing::contract_net::ledger::UnallocatedReason;
 use althing_test_support::sized;
 
 use super::host::Host;
@@ -154,13 +153,14 @@ fn a_bidder_that_is_slower_than_the_time_for_bids_still_wins() {
 }
 
 #[test]
-fn a_queued_task_ends_when_its_only_able_contractor_leaves() {
+fn a_queued_task_waits_when_its_only_able_contractor_leaves() {
     let agents = vec![Agent { skills: 1, leaves_at: Some(500), ..Agent::at(1) }, Agent::at(2)];
     let workload = Workload::new(agents, vec![Task { needs: 1, rounds: 3, ..Task::of(SECOND) }; 2]);
     let host = Host::run(&workload, HOUR);
 
     assert_eq!(host.phase(0), Some(Phase::Done));
-    assert_eq!(host.phase(1), Some(Phase::Unallocated(UnallocatedReason::NobodyCapable)));
+    assert_eq!(host.phase(1), Some(Phase::Bidding));
+    assert_eq!(host.unstaffed_tasks(), [1]);
 }
 
 #[test]

@@ -15,7 +15,7 @@ const LONGEST_NANOS: u64 = 24 * 60 * 60 * 1_000_000_000;
 #[test]
 fn each_timer_lasts_as_long_as_the_docs_say() {
     let timing = Timing::new(Duration::from_secs(12)).expect("it is in range");
-    let table: [(participant::Timer, u64); 14] = [
+    let table: [(participant::Timer, u64); 18] = [
         (manager::Timer::Bids(TASK).into(), 3),
         (manager::Timer::Resend(TASK).into(), 3),
         (manager::Timer::Lease(TASK, Epoch::new(1), Claim::default()).into(), 18),
@@ -26,6 +26,10 @@ fn each_timer_lasts_as_long_as_the_docs_say() {
         (manager::Timer::Backoff(TASK, u8::MAX).into(), 96),
         (manager::Timer::Pause(node(1)).into(), 3),
         (manager::Timer::Stopping(TASK).into(), 18),
+        (manager::Timer::Recall(node(1), 0).into(), 3),
+        (manager::Timer::Recall(node(1), 1).into(), 6),
+        (manager::Timer::Recall(node(1), 5).into(), 96),
+        (manager::Timer::Recall(node(1), u8::MAX).into(), 96),
         (contractor::Timer::Bid(TASK).into(), 12),
         (contractor::Timer::Claim(TASK).into(), 3),
         (contractor::Timer::Lease(TASK, Claim::default()).into(), 12),

@@ -95,18 +95,19 @@ fn contractors_that_all_fail_take_turns() {
     let mut scene = Scene::new([1, 1]);
     scene.create_all([1]);
 
-    for doublings in 0..3 {
+    for turn in 0..3 {
         scene.win(1, 1);
         scene.fail(1);
-        if doublings > 0 {
-            scene.expire(Timer::Backoff(id(1), doublings));
+        if turn > 0 {
+            assert_eq!(scene.asked(), []);
+            scene.expire(Timer::Backoff(id(1), 2 * turn));
         }
         assert_eq!(scene.asked(), [(1, 2)]);
 
         scene.win(2, 1);
         scene.fail(1);
         assert_eq!(scene.asked(), []);
-        scene.expire(Timer::Backoff(id(1), doublings));
+        scene.expire(Timer::Backoff(id(1), 2 * turn + 1));
         assert_eq!(scene.asked(), [(1, 1), (1, 2)]);
     }
 }
@@ -142,7 +143,7 @@ fn an_unwanted_task_backs_off_from_its_third_round_on() {
             let round = scene.task(1).round;
             scene.expire(Timer::Bids(id(1)));
             assert_eq!(scene.task(1).round, round);
-            assert_eq!(scene.timers(), [Timer::Backoff(id(1), doublings)]);
+            assert_eq!(scene.timers(), [Timer::Backoff(id(1), doublings), Timer::Recall(node(1), 0)]);
             scene.expire(Timer::Backoff(id(1), doublings));
         }
         scene.expire(Timer::Bids(id(1)));

@@ -2,7 +2,6 @@
 
 use althing::Capabilities;
 use althing::contract_net::invariants::timers_run;
-use althing::contract_net::ledger::UnallocatedReason;
 use althing::contract_net::manager::{Config, Input, Timer};
 use althing::contract_net::{Participant, Phase};
 
@@ -228,8 +227,9 @@ fn a_bid_that_has_lapsed_counts_only_when_it_is_made_again() {
 #[test]
 fn a_lost_message_after_a_busy_refusal_does_not_raise_the_reserve() {
     for (was_busy, reserve) in [(true, 100), (false, 200)] {
-        let mut scene = Scene::new([1]);
+        let mut scene = Scene::new([1, 1]);
         scene.create(1, rising());
+        scene.pass(2, 1);
         if was_busy {
             scene.is_busy(1, 1);
             scene.expire(Timer::Pause(node(1)));
@@ -242,7 +242,7 @@ fn a_lost_message_after_a_busy_refusal_does_not_raise_the_reserve() {
 }
 
 #[test]
-fn a_queued_task_ends_if_its_only_able_contractor_leaves() {
+fn a_queued_task_waits_if_its_only_able_contractor_leaves() {
     let mut scene = Scene::new([1]);
     scene.join(2, skill(), 1);
     for task in [1, 2] {
@@ -251,8 +251,11 @@ fn a_queued_task_ends_if_its_only_able_contractor_leaves() {
     scene.win(2, 1);
 
     scene.ask(Input::Leave(node(2)));
-    scene.expire(Timer::Bids(id(2)));
-    assert_eq!(scene.task(2).phase, Phase::Unallocated(UnallocatedReason::NobodyCapable));
+    assert_eq!(scene.task(2).phase, Phase::Bidding);
+    assert!(!scene.timers.contains(&Timer::Bids(id(2))));
+
+    scene.join(3, skill(), 1);
+    assert_eq!(scene.asked(), [(2, 3)]);
 }
 
 /// Otherwise announcements and refusals would chase each other, and their copies would pile up.
@@ -330,6 +333,7 @@ fn an_idle_manager_equals_a_restarted_one() {
     scene.ask(Input::Cancel(id(3)));
     scene.pass(1, 4);
     scene.expire(Timer::Bids(id(4)));
+    scene.expire(Timer::Recall(node(1), 0));
     assert_eq!(scene.timers(), []);
 
     let idle = scene.boss.machine.clone();

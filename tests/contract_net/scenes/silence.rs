@@ -1,9 +1,8 @@
 //! A member that has let the time for bids pass may be dead. It is still asked, but nothing waits for it.
 
 use althing::Capabilities;
-use althing::contract_net::ledger::UnallocatedReason;
 use althing::contract_net::manager::{Input, Timer};
-use althing::contract_net::{Message, Phase, Round};
+use althing::contract_net::{Message, Round};
 
 use super::{Scene, id, plain};
 use crate::subject::{BossExt, node};
@@ -81,7 +80,9 @@ fn a_silent_member_hears_of_one_task_per_pause_until_it_answers() {
     let mut scene = Scene::new([3]);
     scene.create(1, plain(1));
     scene.expire(Timer::Bids(id(1)));
-    assert_eq!(scene.task(1).phase, Phase::Unallocated(UnallocatedReason::NoBid));
+    assert_eq!(scene.asked(), [(1, 1)]);
+    scene.ask(Input::Cancel(id(1)));
+    scene.expire(Timer::Pause(node(1)));
 
     assert_eq!(scene.create_all(2..=4), [(2, 1)]);
     scene.expire(Timer::Pause(node(1)));

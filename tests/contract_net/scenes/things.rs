@@ -70,7 +70,8 @@ fn a_task_that_nobody_wants_or_that_is_cancelled_gives_up_its_place_in_line() {
 
         exit(&mut scene);
         assert_eq!(scene.asked(), [(2, 1)]);
-        assert_eq!(scene.timers().last(), Some(&Timer::Bids(id(2))), "no task is stopping");
+        assert!(scene.timers.contains(&Timer::Bids(id(2))));
+        assert!(!scene.timers.contains(&Timer::Stopping(id(1))));
     }
 }
 

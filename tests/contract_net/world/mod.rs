@@ -168,8 +168,12 @@ impl<R: Rules> World<R> {
             let offer = Offer { reserve, ..offer }; // Sometimes it bids above the real reserve.
             let number = BidId::new(if alike { 0 } else { self.random.below(3) });
             let bid = bidder::bid(model, &offer, work, number);
+            // A round ends without an award only after passes, so every fourth task is unpopular.
+            let percent_passed = if task.get() % 4 == 3 { 80 } else { 5 };
             let answer = match bid {
-                Some(bid) if !self.random.percent(5) => contractor::Input::Bid { task, round, bid },
+                Some(bid) if !self.random.percent(percent_passed) => {
+                    contractor::Input::Bid { task, round, bid }
+                }
                 Some(_) | None => contractor::Input::Pass { task, round },
             };
             self.step(id(seat as u8), Event::Input(answer.into()))?;
@@ -305,7 +309,10 @@ impl<R: Rules> World<R> {
             match op {
                 Op::Write(Write::Manager(Command::Award { .. })) if self.plan.host == Host::ForgetsAwards => {
                 }
-                Op::Write(write) => seat.disk.apply(write),
+                Op::Write(write) => {
+                    seat.disk.apply(write);
+                    self.counts.add_write(write);
+                }
                 Op::Sync => {}
                 Op::Send { to, message } => self.network.push((node, *to, *message)),
                 Op::Arm(timer) => drop(seat.timers.insert(*timer, true)),
@@ -352,11 +359,12 @@ impl<R: Rules> World<R> {
     }
 
     /// Runs without faults: all messages arrive, the applications do their work, and leases expire only when
-    /// nothing else is left to do.
+    /// nothing else is left to do. The host cancels the tasks that no member can do.
     fn calm(&mut self) -> Result<(), String> {
         self.plan.steps = 0;
         for _ in 0..2_000 {
             self.settle()?;
+            self.cancel_unstaffed_tasks()?;
             if self.is_over() {
                 return Ok(());
             }
@@ -372,6 +380,15 @@ impl<R: Rules> World<R> {
             }
         }
         Err("a task does not end".into())
+    }
+
+    fn cancel_unstaffed_tasks(&mut self) -> Result<(), String> {
+        let manager = self.seats[0].node.manager().expect("node 0 is the manager");
+        for task in Vec::from_iter(manager.unstaffed_tasks()) {
+            self.counts.unstaffed += 1;
+            self.step(id(0), Event::Input(manager::Input::Cancel(task).into()))?;
+        }
+        Ok(())
     }
 
     fn settle(&mut self) -> Result<(), String> {
@@ -440,9 +457,8 @@ fn is_slow(timer: &Timer) -> bool {
     match timer {
         Timer::Manager(manager::Timer::Resend(_)) => false,
         Timer::Manager(manager::Timer::Bids(_) | manager::Timer::Lease(..)) => true,
-        Timer::Manager(
-            manager::Timer::Backoff(..) | manager::Timer::Pause(_) | manager::Timer::Stopping(_),
-        ) => true,
+        Timer::Manager(manager::Timer::Backoff(..) | manager::Timer::Stopping(_)) => true,
+        Timer::Manager(manager::Timer::Pause(_) | manager::Timer::Recall(..)) => true,
         Timer::Contractor(contractor::Timer::Claim(_) | contractor::Timer::Report(_)) => false,
         Timer::Contractor(contractor::Timer::Bid(_) | contractor::Timer::Lease(..)) => true,
     }

@@ -50,7 +50,8 @@ fn a_contractor_goes_on_with_a_journal_of_version_1() -> Outcome {
 
     let config = contractor::Config::new(node(1), node(0), NonZeroU32::MIN)?;
     let mut contractor = Subject::<Contractor>::restart(config, disk);
-    assert!(matches!(contractor.sent_to(0)[..], [Message::Report { .. }, Message::Claim { .. }]));
+    // The unfinished task has been resumed before, so it fails now.
+    assert!(matches!(contractor.sent_to(0)[..], [Message::Report { .. }, Message::Report { .. }]));
     stores_the_latest_writes(&contractor, folder.path(), "contractor")?;
 
     contractor.hear(0, Message::Floor { task: TaskId::new(2) });

@@ -28,6 +28,7 @@ fn a_contractor_keeps_its_laws() {
             nothing_is_sent_or_reported_before_it_is_durable(&run);
             a_new_award_is_taken_exactly_if_it_matches_a_bid(&run);
             the_work_fits_the_capacity(&run);
+            idempotent_work_resumes_once_for_each_award(&run);
             no_bid_outlives_a_refusal_or_a_decline(&run);
             exactly_the_awaited_timers_are_running(&run);
             only_a_repeated_announcement_postpones_a_timer(&run);
@@ -100,15 +101,14 @@ fn news(run: &Run, event: &Event, task: TaskId) -> Vec<Output> {
         let is_report_overtaken = new.fence > old.fence && old.outcome.is_some();
         let is_acknowledged = new.fence == old.fence && new.settled;
         if is_report_overtaken || is_acknowledged {
-            let is_paid = matches!(
-                event,
-                Event::Message { message: Message::ReportAck { ack: Ack::Accepted, .. }, .. }
-            );
-            news.push(Output::Settled {
-                task,
-                epoch: old.fence,
-                ack: if is_paid { Ack::Accepted } else { Ack::Stale },
-            });
+            // Only a contractor with a result has to take the manager's word.
+            let ack = match (event, old.outcome) {
+                (Event::Message { message: Message::ReportAck { ack, .. }, .. }, Some(Outcome::Done(_))) => {
+                    *ack
+                }
+                _ => Ack::Stale,
+            };
+            news.push(Output::Settled { task, epoch: old.fence, ack });
         }
     }
     news
@@ -157,6 +157,28 @@ fn a_new_award_is_taken_exactly_if_it_matches_a_bid(run: &Run) {
 
 fn the_work_fits_the_capacity(run: &Run) {
     assert!(run.worker.machine.works().count() <= run.worker.config.capacity().get() as usize);
+}
+
+/// At a restart, all other unfinished work has failed. So has the work for which no slot is left.
+fn idempotent_work_resumes_once_for_each_award(run: &Run) {
+    if run.event.is_some() {
+        return;
+    }
+
+    let mut free_slots = run.worker.config.capacity().get();
+    let mut expected = Vec::new();
+    for (task, promise) in run.before.promises().iter() {
+        if promise.settled || promise.outcome.is_some() {
+            continue;
+        }
+        if promise.idempotent && promise.start == 0 && free_slots > 0 {
+            free_slots -= 1;
+            expected.push(Write::Resume(task));
+        } else {
+            expected.push(Write::Finish { task, outcome: Outcome::Failed });
+        }
+    }
+    assert_eq!(run.worker.written(), expected);
 }
 
 /// Otherwise, the contractor could take an award although it has just said no.

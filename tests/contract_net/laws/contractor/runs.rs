@@ -116,7 +116,8 @@ fn event_of_work(random: &mut Random, contractor: &Contractor, task: TaskId) -> 
         10..=11 => Event::Input(Input::Finished { task, epoch, result: Digest::new(9) }),
         12 => Event::Input(Input::Failed { task, epoch }),
         13..=14 => {
-            from_manager(Message::ReportAck { task, epoch, ack: random.one_of([Ack::Accepted, Ack::Stale]) })
+            let ack = random.one_of([Ack::Accepted, Ack::Stale, Ack::Forgotten]);
+            from_manager(Message::ReportAck { task, epoch, ack })
         }
         _ => from_manager(Message::Cancel { task, epoch }),
     }

@@ -61,7 +61,7 @@ impl LedgerTwin {
     fn check_award(&self, task: TaskId, round: Round, tenure: Tenure, price: Money) -> Verdict {
         let &Task { epoch: latest, reserve, terms: Terms { needs, .. }, .. } = self.in_round(task, round)?;
         let Tenure { epoch: said, agent } = tenure;
-        require(said.get() == latest.get() + 1, WrongEpoch { task, said, latest })?;
+        require(said > latest, WrongEpoch { task, said, latest })?;
         require(self.is_member(agent), NotAMember(agent))?;
 
         let Agent { capabilities: has, capacity, load, .. } = self.account(agent);

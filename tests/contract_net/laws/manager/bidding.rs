@@ -26,6 +26,8 @@ pub(super) struct OpenRound {
     has_lacked_room: bool,
     pub(super) is_running: bool,
     pub(super) backoff: Option<u8>,
+    /// Whether the task has overtaken others, because its worker's lease has expired.
+    is_in_front: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -43,16 +45,19 @@ impl ManagerTwin {
         self.count_down_if_unwanted(task);
     }
 
+    /// Moves the newest round ahead of the others. The rounds in front are in the order of their tasks' numbers.
+    pub(super) fn move_to_front(&mut self) {
+        let mut round = self.rounds.pop().expect("a round has just begun");
+        round.is_in_front = !self.rounds.is_empty();
+
+        let place = self.rounds.partition_point(|other| other.is_in_front && other.task < round.task);
+        self.rounds.insert(place, round);
+    }
+
     /// Notes that the task is announced now, and returns the contractors that must hear of it.
     pub(super) fn announce(&mut self, task: TaskId) -> Vec<AgentId> {
         let mut asked = self.audience(task);
-        let number = self.ledger.tasks[&task].round.get();
-        let are_all_silent = asked.iter().all(|agent| self.silent.contains(agent));
-
         let round = self.round_mut(task);
-        if number >= 3 && are_all_silent && round.replies.is_empty() {
-            round.backoff.get_or_insert(number as u8 - 2);
-        }
         asked.retain(|agent| match round.replies.get(agent) {
             Some(Reply::Bid(_)) => false,
             Some(Reply::Awaited) => !round.is_running,
@@ -75,6 +80,9 @@ impl ManagerTwin {
         round.replies.insert(agent, Reply::Bid(bid));
         if bid.cost > reserve {
             round.unwilling.insert(agent);
+            self.recalls.hear_pass(agent);
+        } else {
+            self.recalls.hear_bid(agent);
         }
         self.silent.remove(&agent);
         true
@@ -91,6 +99,7 @@ impl ManagerTwin {
         round.replies.insert(agent, Reply::Refused);
         if !is_busy {
             round.unwilling.insert(agent);
+            self.recalls.hear_pass(agent);
         }
         self.silent.remove(&agent);
         true
@@ -207,7 +216,15 @@ impl ManagerTwin {
         let Task { round, epoch, .. } = self.ledger.tasks[&task];
         let bid = self.bid(task, agent).id;
         let bids = digest(self.bids(task).iter().map(|(agent, bid)| (*agent, bid)));
-        Command::Award { task, round, epoch: Epoch::new(epoch.get() + 1), agent, bid, price, bids }
+        Command::Award {
+            task,
+            round,
+            epoch: Epoch::new(epoch.get() + 1).max(self.first_epoch),
+            agent,
+            bid,
+            price,
+            bids,
+        }
     }
 
     /// Whether the older tasks that the agent could take would fill its room. The queue may hold other slots for some of them.
@@ -248,15 +265,23 @@ impl ManagerTwin {
 
     /// The contractors that an announcement would go to.
     pub(super) fn audience(&self, task: TaskId) -> Vec<AgentId> {
-        let is_backing_off = |agent| self.round(task).backoff.is_some() && self.failures(task, agent) > 0;
-        let may_be_asked = |agent: &AgentId| self.may_win(task, *agent) && !is_backing_off(*agent);
-        self.candidates(task).into_iter().filter(may_be_asked).collect()
+        self.candidates(task).into_iter().filter(|agent| self.may_be_asked(task, *agent)).collect()
+    }
+
+    /// Whether the agent may win, and need not wait for the task's backoff.
+    pub(super) fn may_be_asked(&self, task: TaskId, agent: AgentId) -> bool {
+        let shares_backoff = self.failures(task, agent) > 0 || self.all_failures(task) > 1;
+        self.may_win(task, agent) && !(self.round(task).backoff.is_some() && shares_backoff)
     }
 
     /// Whether the task is not announced, although this agent could take it, and no other task can have a claim on its things.
     pub(super) fn waits_for(&self, task: TaskId, agent: AgentId) -> bool {
-        let has_things = !self.is_disturbed(task) && !self.has_older_rival(task);
-        !self.is_running(task) && has_things && self.audience(task).contains(&agent)
+        self.is_queued(task) && self.audience(task).contains(&agent)
+    }
+
+    /// Whether the task is not announced, and no other task can have a claim on its things.
+    pub(super) fn is_queued(&self, task: TaskId) -> bool {
+        !self.is_running(task) && !self.is_disturbed(task) && !self.has_older_rival(task)
     }
 
     /// The members that can do the task, and have not passed.
@@ -273,12 +298,22 @@ impl ManagerTwin {
         self.ledger.room(agent) > 0 && !self.candidates(task).iter().any(is_preferred)
     }
 
-    /// Whether a candidate is left that has not been asked in vain.
-    fn is_awaited(&self, task: TaskId) -> bool {
+    /// Whether the round goes on: until all who can do the task have passed, and at least one has. If the reserve can rise after a
+    /// pass, the candidates that were asked in vain don't count.
+    pub(super) fn is_awaited(&self, task: TaskId) -> bool {
         let is_gone = |agent: &AgentId| {
             self.silent.contains(agent) && self.round(task).replies.get(agent) == Some(&Reply::Awaited)
         };
-        !self.candidates(task).iter().all(is_gone)
+
+        self.round(task).unwilling.is_empty()
+            || self.candidates(task).iter().any(|agent| !(self.is_raise_due(task) && is_gone(agent)))
+    }
+
+    pub(super) fn is_raise_due(&self, task: TaskId) -> bool {
+        let record = &self.ledger.tasks[&task];
+        let can_rise =
+            !is_in_last_round(record) && record.terms.escalation.raise(record.reserve) > record.reserve;
+        can_rise && !self.round(task).unwilling.is_empty()
     }
 
     /// Whether an awarded task, or a cancelled one whose worker may still run, touches one of this task's things.

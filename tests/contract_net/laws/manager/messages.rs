@@ -24,8 +24,11 @@ pub(super) fn each_contractor_is_told_what_concerns_it(run: &Run) {
 }
 
 fn announcements(run: &Run) -> Vec<Letter> {
+    let recalls = run.recalled.iter().map(|(task, agent)| (task, std::slice::from_ref(agent)));
+    let auctions = run.announced.iter().map(|(task, agents)| (task, agents.as_slice()));
+
     let mut letters = Vec::new();
-    for (&task, agents) in &run.announced {
+    for (&task, agents) in auctions.chain(recalls) {
         let Task { ref terms, round, reserve, .. } = run.after.ledger.tasks[&task];
         let offer =
             Offer { needs: terms.needs, reserve, pricing: run.after.pricing, idempotent: terms.idempotent };
@@ -91,7 +94,8 @@ fn endings(run: &Run) -> Vec<Letter> {
     letters
 }
 
-/// A current claim is granted. Any other claim, and every report, learns whether its award has led to the accepted result.
+/// A current claim is granted. Any other claim, and every report, learns whether its award has led to the accepted result,
+/// or that the manager cannot tell.
 fn reply(run: &Run) -> Option<Letter> {
     let event = run.event.as_ref().filter(|_| run.refusal.is_none())?;
     let &Event::Message { from, message } = event else { return None };
@@ -106,8 +110,14 @@ fn reply(run: &Run) -> Option<Letter> {
     let (Message::Claim { task, epoch, .. } | Message::Report { task, epoch, .. }) = message else {
         return None;
     };
-    let done = run.after.ledger.tasks.get(&task).filter(|record| record.phase == Phase::Done);
-    let is_accepted = done.and_then(latest_tenure) == Some(Tenure { epoch, agent });
-    let ack = if is_accepted { Ack::Accepted } else { Ack::Stale };
+    let ack = match run.after.ledger.tasks.get(&task) {
+        Some(record)
+            if record.phase == Phase::Done && latest_tenure(record) == Some(Tenure { epoch, agent }) =>
+        {
+            Ack::Accepted
+        }
+        Some(_) => Ack::Stale,
+        None => Ack::Forgotten,
+    };
     Some((agent, Message::ReportAck { task, epoch, ack }))
 }

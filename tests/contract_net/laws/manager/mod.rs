@@ -3,6 +3,7 @@
 mod bidding;
 mod messages;
 mod queue;
+mod recalls;
 mod runs;
 mod twin;
 mod window;
@@ -23,6 +24,7 @@ use queue::{
     a_silent_contractor_can_show_that_it_is_alive, no_task_waits_beside_an_idle_contractor,
     only_silent_or_unexpectedly_busy_contractors_pause, the_oldest_task_is_announced_first,
 };
+use recalls::{an_idle_contractor_that_has_passed_waits_for_a_recall, only_an_idle_contractor_is_recalled};
 use runs::Run;
 use window::{Window, a_window_gains_the_most};
 
@@ -38,6 +40,7 @@ fn a_manager_with_windows_keeps_its_laws() {
 
 fn judge_runs(has_windows: bool) -> Witnesses {
     let mut witnesses = Witnesses::default();
+    let mut recalls = 0;
 
     for seed in 0..sized(100, 1_500) {
         let mut run = Run::new(seed, has_windows);
@@ -46,6 +49,7 @@ fn judge_runs(has_windows: bool) -> Witnesses {
             run.boss.told().iter().for_each(|output| witnesses.note(output));
             run.timers.running.iter().for_each(|timer| witnesses.note(timer));
             run.boss.sent().iter().for_each(|(_, message)| witnesses.note(message));
+            recalls += run.recalled.len();
 
             an_event_is_refused_exactly_if_the_docs_say_so(&run);
             a_refused_or_stale_event_changes_nothing(&run);
@@ -59,14 +63,18 @@ fn judge_runs(has_windows: bool) -> Witnesses {
             the_oldest_task_is_announced_first(&run);
             only_silent_or_unexpectedly_busy_contractors_pause(&run);
             a_silent_contractor_can_show_that_it_is_alive(&run);
+            only_an_idle_contractor_is_recalled(&run);
+            an_idle_contractor_that_has_passed_waits_for_a_recall(&run);
             the_manager_shows_its_rounds_and_leases(&run);
+            the_unstaffed_tasks_are_those_that_no_member_can_do(&run);
             records_and_accounts_are_those_of_the_twin(run.boss.machine.ledger(), &run.after.ledger);
         }
     }
 
+    assert!(recalls > 0);
     witnesses.assert_seen("Created Joined Left Reannounced Awarded Released Accepted Cancelled Unallocated");
-    witnesses.assert_seen("Forgotten StillNeeded Floor Backoff Pause Stopping");
-    witnesses.assert_seen("Declined Failed Expired NobodyCapable NoBid NoRoom ReserveTooLow Dependency");
+    witnesses.assert_seen("Forgotten StillNeeded Floor Backoff Pause Stopping Recall");
+    witnesses.assert_seen("Declined Failed Expired NoBid NoRoom ReserveTooLow Dependency");
     witnesses
         .assert_seen("Stranger Misdirected ManagerItself Round NotInvited TaskExists WrongPhase WrongTenure");
     witnesses
@@ -133,7 +141,7 @@ fn each_change_is_reported_once_after_its_sync(run: &Run) {
     assert!(durable.is_empty(), "these changes were not reported: {durable:?}");
 }
 
-/// This is the table of timers in the manager's docs. The pauses have a law of their own.
+/// This is the table of timers in the manager's docs. The pauses and the recalls have laws of their own.
 fn exactly_the_awaited_timers_are_running(run: &Run) {
     let twin = &run.after;
     let mut awaited = BTreeSet::new();
@@ -147,7 +155,12 @@ fn exactly_the_awaited_timers_are_running(run: &Run) {
         }
     }
 
-    let running = run.timers.running.iter().copied().filter(|timer| !matches!(timer, Timer::Pause(_)));
+    let running = run
+        .timers
+        .running
+        .iter()
+        .copied()
+        .filter(|timer| !matches!(timer, Timer::Pause(_) | Timer::Recall(..)));
     assert_eq!(BTreeSet::from_iter(running), awaited);
 }
 
@@ -158,14 +171,11 @@ fn only_a_new_announcement_postpones_a_timer(run: &Run) {
             Timer::Bids(task) => {
                 run.announced.get(task).into_iter().flatten().any(|agent| !run.after.silent.contains(agent))
             }
-            // A round stays open for slow bidders, from its first announcement on.
-            Timer::Backoff(task, _) => run
-                .announced
-                .get(task)
-                .is_some_and(|agents| agents.iter().all(|agent| run.after.silent.contains(agent))),
             // The end of an award ends its holder's pause early, and leaves the timer running.
             Timer::Pause(_) => true,
-            Timer::Resend(_) | Timer::Lease(..) | Timer::Stopping(_) => false,
+            // So does a bid with the wait before a recall. The twin checks that no wait is running when the next one begins.
+            Timer::Recall(..) => true,
+            Timer::Resend(_) | Timer::Lease(..) | Timer::Stopping(_) | Timer::Backoff(..) => false,
         };
         assert!(is_justified, "{timer:?} is postponed");
     }
@@ -175,6 +185,7 @@ fn the_manager_shows_its_rounds_and_leases(run: &Run) {
     let twin = &run.after;
     for &agent in twin.ledger.agents.keys() {
         assert_eq!(run.boss.machine.is_silent(agent.node()), twin.silent.contains(&agent));
+        assert_eq!(run.boss.machine.recall(agent.node()), twin.recalls.timer(agent));
     }
 
     for (&task, record) in &twin.ledger.tasks {
@@ -196,4 +207,12 @@ fn the_manager_shows_its_rounds_and_leases(run: &Run) {
             assert_eq!(auction.backoff(), twin.round(task).backoff);
         }
     }
+}
+
+fn the_unstaffed_tasks_are_those_that_no_member_can_do(run: &Run) {
+    let ledger = &run.after.ledger;
+    let unstaffed =
+        ledger.in_phase(Phase::Bidding).filter(|(_, record)| ledger.able(record.terms.needs).is_empty());
+
+    assert_eq!(sorted(run.boss.machine.unstaffed_tasks()), sorted(unstaffed.map(|(task, _)| task)));
 }

@@ -20,12 +20,17 @@ pub(super) fn no_task_waits_beside_an_idle_contractor(run: &Run) {
     }
 }
 
-/// Among the contractors that hear of a task, there is one for which no older task waits.
+/// Among the contractors that hear of a task, there is one for which no older task waits. A silent one hears first of the tasks
+/// that are due a raise.
 pub(super) fn the_oldest_task_is_announced_first(run: &Run) {
     let twin = &run.after;
     for &task in run.announced.keys().filter(|task| !run.before.is_running(**task)) {
-        let is_oldest_for =
-            |agent: &AgentId| !twin.older_rounds(task).any(|older| twin.waits_for(older.task, *agent));
+        let is_oldest_for = |agent: &AgentId| {
+            let is_urgent = twin.silent.contains(agent) && twin.is_raise_due(task);
+            let mut older =
+                twin.older_rounds(task).filter(|older| !is_urgent || twin.is_raise_due(older.task));
+            !older.any(|older| twin.waits_for(older.task, *agent))
+        };
         assert!(twin.audience(task).iter().any(is_oldest_for), "task {task} has overtaken an older one");
     }
 }

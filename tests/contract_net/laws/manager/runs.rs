@@ -7,11 +7,12 @@ use althing::contract_net::award::Pricing;
 use althing::contract_net::ledger;
 use althing::contract_net::manager::{Config, Input, Timer};
 use althing::contract_net::{
-    AgentId, Bid, BidId, Claim, Digest, Ledger, Manager, Message, Outcome, Phase, Refusal, Round, TaskId,
-    Tenure,
+    AgentId, Bid, BidId, Claim, Digest, Epoch, Ledger, Manager, Message, Outcome, Phase, Refusal, Round,
+    TaskId, Tenure,
 };
 
 use super::twin::{Event, ManagerTwin};
+use super::window::silenced_by_awards_without_gain;
 use crate::laws::ledger::runs::{agent, amount, capabilities, new_task, open_round, task, tenure};
 use crate::laws::ledger::twin::{LedgerTwin, has_ended};
 use crate::laws::{MANAGER, Story, Timers, any_message};
@@ -36,6 +37,8 @@ pub(super) struct Run {
     pub(super) changes: Vec<Vec<ledger::Event>>,
     /// The tasks that the step has announced, each with the contractors that the twin would ask.
     pub(super) announced: BTreeMap<TaskId, Vec<AgentId>>,
+    /// The announcements of the step to contractors that have passed on their tasks.
+    pub(super) recalled: Vec<(TaskId, AgentId)>,
     random: Random,
     story: Story<Option<Event>>,
 }
@@ -51,7 +54,7 @@ impl Run {
         let config = Config::new(MANAGER);
         let config = if has_windows { config.with_windows() } else { config };
         let boss: Subject<Manager<Pricing>> = Subject::restart(config.with_award(pricing), Ledger::default());
-        let twin = ManagerTwin::new(pricing, has_windows);
+        let twin = ManagerTwin::new(pricing, has_windows, Epoch::new(1));
 
         Self {
             event: None,
@@ -64,6 +67,7 @@ impl Run {
             after: twin,
             changes: Vec::new(),
             announced: BTreeMap::new(),
+            recalled: Vec::new(),
             random,
             story: Story::new(seed),
         }
@@ -79,8 +83,11 @@ impl Run {
             self.boss.step(event.clone());
             self.is_news = self.after.hear(event);
         } else {
-            self.boss = Subject::restart(self.boss.config, self.boss.disk.clone());
-            self.after = self.after.restarted();
+            // The first epoch may be lower than before, and lower than the epochs in the ledger.
+            let first_epoch = Epoch::new(self.random.one_of([0, 1, 2, 9]));
+            self.boss =
+                Subject::restart(self.boss.config.with_first_epoch(first_epoch), self.boss.disk.clone());
+            self.after = self.after.restarted(first_epoch);
         }
         self.timers.follow(self.event.as_ref(), &self.boss.ops);
 
@@ -89,17 +96,29 @@ impl Run {
             self.after.decide(event, &self.boss.ops);
         }
 
+        let silenced = silenced_by_awards_without_gain(self);
+        self.after.silent.extend(silenced);
+
         let mut ledger = self.before.ledger.clone();
         self.changes = self.boss.written().iter().map(|command| ledger.apply(command)).collect();
         self.follow_queue();
     }
 
-    /// Tells the twin which tasks the step has announced, and with which announcement each pause has begun.
+    /// Tells the twin which tasks the step has announced, who is recalled, and with which announcement each pause has begun.
     fn follow_queue(&mut self) {
-        let announcements =
-            self.boss.sent().into_iter().filter(|(_, message)| matches!(message, Message::Announce { .. }));
-        let tasks = BTreeSet::from_iter(announcements.map(|(_, message)| message.task()));
+        let mut tasks = BTreeSet::new();
+        self.recalled.clear();
+        for (to, message) in self.boss.sent() {
+            let Message::Announce { task, .. } = message else { continue };
+            let agent = AgentId::new(to.into());
+            if self.after.round(task).unwilling.contains(&agent) {
+                self.recalled.push((task, agent));
+            } else {
+                tasks.insert(task);
+            }
+        }
         self.announced = tasks.into_iter().map(|task| (task, self.after.announce(task))).collect();
+        self.after.follow_recalls(&self.recalled, &self.boss.ops);
 
         for &agent in &self.after.silent {
             if self.boss.armed(Timer::Pause(agent.node())) {
@@ -159,6 +178,10 @@ fn timer(random: &mut Random, twin: &ManagerTwin) -> Timer {
     let (awarded, Tenure { epoch, .. }) = tenure(random, &twin.ledger);
     let backoff = random.pick(twin.rounds.iter().filter_map(|round| Some((round.task, round.backoff?))));
     let announced = random.pick(twin.rounds.iter().filter(|round| round.is_running));
+
+    if let Some((agent, doublings)) = random.pick(twin.recalls.timers()).filter(|_| random.percent(30)) {
+        return Timer::Recall(agent.node(), random.near(doublings.into()) as u8);
+    }
 
     match (random.below(12), backoff, announced) {
         (0, ..) => Timer::Resend(awarded),

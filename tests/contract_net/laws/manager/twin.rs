@@ -3,8 +3,10 @@
 //! The twin does not know for which tasks the queue holds a slot or a thing. So it takes these from the real manager:
 //!
 //! - the moments at which tasks are announced, and the pauses of contractors. [`queue`](super::queue) bounds both;
+//! - the moments and tasks of recalls, which [`recalls`](super::recalls) bounds;
 //! - whether a bidder loses because its room is held for older tasks that are announced too;
-//! - whether a task waits for an older one that touches the same thing.
+//! - whether a task waits for an older one that touches the same thing;
+//! - whether a window's award without a gain has ended the time for bids.
 //!
 //! It predicts everything else, including who hears each announcement.
 
@@ -16,10 +18,11 @@ use althing::contract_net::ledger::{self, Command, ReleaseReason};
 use althing::contract_net::manager::{Input, Timer};
 use althing::contract_net::window::ClearError;
 use althing::contract_net::{
-    AgentId, Claim, Manager, Message, Outcome, Phase, Refusal, Round, TaskId, Tenure,
+    AgentId, Claim, Epoch, Manager, Message, Outcome, Phase, Refusal, Round, TaskId, Tenure,
 };
 
 use super::bidding::{OpenRound, Performed};
+use super::recalls::Recalls;
 use crate::laws::MANAGER;
 use crate::laws::ledger::twin::{LedgerTwin, has_ended};
 
@@ -29,6 +32,7 @@ pub(super) type Event = althing::Event<Manager<Pricing>>;
 pub(super) struct ManagerTwin {
     pub(super) pricing: Pricing,
     pub(super) has_windows: bool,
+    pub(super) first_epoch: Epoch,
     pub(super) ledger: LedgerTwin,
     /// The writes that the latest event calls for.
     pub(super) writes: Vec<Command>,
@@ -40,6 +44,7 @@ pub(super) struct ManagerTwin {
     pub(super) silent: BTreeSet<AgentId>,
     /// For each member that was silent when its pause began, the announcement with which it began.
     pub(super) probes: BTreeMap<AgentId, (TaskId, Round)>,
+    pub(super) recalls: Recalls,
     /// The highest claim of each award in force.
     claims: BTreeMap<TaskId, Claim>,
     /// The awards that were claimed since the manager last sent them.
@@ -54,16 +59,18 @@ pub(super) struct ManagerTwin {
 
 /// Follows a run.
 impl ManagerTwin {
-    pub(super) fn new(pricing: Pricing, has_windows: bool) -> Self {
+    pub(super) fn new(pricing: Pricing, has_windows: bool, first_epoch: Epoch) -> Self {
         Self {
             pricing,
             has_windows,
+            first_epoch,
             ledger: LedgerTwin::default(),
             writes: Vec::new(),
             rounds: Vec::new(),
             releases: Vec::new(),
             silent: BTreeSet::new(),
             probes: BTreeMap::new(),
+            recalls: Recalls::default(),
             claims: BTreeMap::new(),
             claimed: BTreeSet::new(),
             interrupted: BTreeSet::new(),
@@ -74,14 +81,14 @@ impl ManagerTwin {
     }
 
     /// A restart keeps the latest failure at each open task. Cancelled tasks keep their things for another lease.
-    pub(super) fn restarted(&self) -> Self {
+    pub(super) fn restarted(&self, first_epoch: Epoch) -> Self {
         let open = self.ledger.in_phase(Phase::Bidding);
         let mut twin = Self {
             ledger: self.ledger.clone(),
             releases: open.filter_map(|(task, record)| Some((task, record.award?.agent))).collect(),
             interrupted: self.interrupted.clone(),
             stopping: self.interrupted.clone(),
-            ..Self::new(self.pricing, self.has_windows)
+            ..Self::new(self.pricing, self.has_windows, first_epoch)
         };
         twin.begin_rounds(None);
         twin.raise_floor();
@@ -138,6 +145,7 @@ impl ManagerTwin {
                 self.round_mut(task).backoff = None;
                 self.count_down_if_unwanted(task);
             }
+            Event::Timer(Timer::Recall(node, doublings)) => self.recalls.expire(node.into(), doublings),
             Event::Timer(Timer::Stopping(task)) => {
                 self.stopping.remove(&task);
             }
@@ -186,7 +194,7 @@ impl ManagerTwin {
         match self.ledger.apply(&command)[0] {
             ledger::Event::Left { agent } => self.leave(agent),
             ledger::Event::Released { task, tenure, .. } => {
-                doublings = Some(self.failures(task, tenure.agent) as u8);
+                doublings = Some(self.all_failures(task).min(5) as u8);
                 self.releases.push((task, tenure.agent));
             }
             ledger::Event::Reannounced { round, reserve, .. }
@@ -203,6 +211,11 @@ impl ManagerTwin {
             _ => {}
         }
         self.begin_rounds(doublings);
+        if let Command::Release { task, cause: ReleaseReason::Expired, .. } = command
+            && self.ledger.open(task).is_ok()
+        {
+            self.move_to_front();
+        }
         self.writes.push(command);
     }
 
@@ -217,9 +230,11 @@ impl ManagerTwin {
     fn leave(&mut self, agent: AgentId) {
         self.silent.remove(&agent);
         self.probes.remove(&agent);
+        self.recalls.forget(agent);
         for task in Vec::from_iter(self.rounds.iter().map(|round| round.task)) {
             if self.ledger.agents[&agent].capabilities.covers(self.ledger.tasks[&task].terms.needs) {
                 self.round_mut(task).replies.remove(&agent);
+                self.round_mut(task).unwilling.remove(&agent);
                 self.count_down_if_unwanted(task);
             }
         }
@@ -320,6 +335,9 @@ impl ManagerTwin {
                 !self.rounds.iter().any(|round| round.task == task && round.backoff == Some(doublings))
             }
             Event::Timer(Timer::Stopping(task)) => !self.stopping.contains(&task),
+            Event::Timer(Timer::Recall(node, doublings)) => {
+                self.recalls.timer(node.into()) != Some(doublings)
+            }
             Event::Timer(Timer::Resend(task)) => self.ledger.tenure(task).is_none(),
             Event::Timer(lease @ Timer::Lease(task, ..)) => self.lease(task) != Some(lease),
             Event::Message { .. } | Event::Timer(Timer::Pause(_)) | Event::Input(_) => false,
@@ -345,6 +363,10 @@ impl ManagerTwin {
     /// How many awards of the task this agent has failed at, declined or let expire.
     pub(super) fn failures(&self, task: TaskId, agent: AgentId) -> usize {
         self.releases.iter().filter(|release| **release == (task, agent)).count()
+    }
+
+    pub(super) fn all_failures(&self, task: TaskId) -> usize {
+        self.releases.iter().filter(|(released, _)| *released == task).count()
     }
 
     pub(super) fn expects_answer(&self, agent: AgentId, task: TaskId, round: Round) -> bool {

@@ -35,6 +35,21 @@ pub(super) fn a_window_gains_the_most(run: &Run) {
     }
 }
 
+/// A bid that equals the reserve gains nothing, so it wins either in the window, or when the time for bids is over right after it.
+/// Only in the second case do the contractors without an answer become silent. Returns those that did.
+pub(super) fn silenced_by_awards_without_gain(run: &Run) -> Vec<AgentId> {
+    let Some(window) = Window::of(run) else { return Vec::new() };
+    let mut silenced = Vec::new();
+
+    for (task, agent, _) in window.winners(&run.boss.ops) {
+        if run.before.bid(task, agent).cost == run.before.ledger.tasks[&task].reserve {
+            silenced.extend(run.before.unanswered(task));
+        }
+    }
+    silenced.retain(|agent| run.boss.machine.is_silent(agent.node()));
+    silenced
+}
+
 impl ManagerTwin {
     /// Follows the awards of a window. For its other tasks, the time for bids is over.
     pub(super) fn clear(&mut self, named: &BTreeSet<TaskId>, performed: Performed<'_>) {

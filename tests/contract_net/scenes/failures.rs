@@ -194,3 +194,57 @@ fn a_contractor_that_has_failed_is_asked_when_its_only_rival_leaves() {
     scene.ask(Input::Leave(node(2)));
     assert_eq!(scene.asked(), [(1, 1)]);
 }
+
+#[test]
+fn only_an_expired_lease_sends_a_task_to_the_front() {
+    let failures: [fn(&mut Scene); 3] = [
+        |scene| scene.fail(9),
+        |scene| scene.hear(1, Message::Decline { task: id(9), epoch: Epoch::new(1) }),
+        |scene| scene.expire(Timer::Lease(id(9), Epoch::new(1), Claim::default())),
+    ];
+
+    for (fail, next) in failures.into_iter().zip([3, 3, 9]) {
+        let mut scene = Scene::new([1, 1]);
+        scene.create_all([9, 2, 3]);
+        scene.win(1, 9);
+        scene.win(2, 2);
+        scene.ask(Input::Leave(node(1)));
+        fail(&mut scene);
+
+        scene.finish(2);
+        assert_eq!(scene.asked(), [(next, 2)]);
+    }
+}
+
+/// Otherwise the model checker would have two states for one situation.
+#[test]
+fn a_task_that_is_alone_in_the_queue_has_the_same_place_after_any_failure() {
+    let [mut failed, mut expired] = [(); 2].map(|()| {
+        let mut scene = Scene::new([1, 1]);
+        scene.create_all([1]);
+        scene.win(1, 1);
+        scene
+    });
+
+    failed.fail(1);
+    expired.expire(Timer::Lease(id(1), Epoch::new(1), Claim::default()));
+    assert_eq!(failed.boss.machine, expired.boss.machine);
+}
+
+#[test]
+fn a_newcomer_waits_for_the_backoff_only_from_the_second_failure_on() {
+    for failures in [1, 2] {
+        let mut scene = Scene::new([1]);
+        scene.create_all([1]);
+        for earlier in 0..failures {
+            if earlier > 0 {
+                scene.expire(Timer::Backoff(id(1), 0));
+            }
+            scene.win(1, 1);
+            scene.fail(1);
+        }
+
+        scene.join(2, Capabilities::NONE, 1);
+        assert_eq!(scene.asked().is_empty(), failures == 2);
+    }
+}

@@ -3,11 +3,11 @@
 use althing::Capabilities;
 use althing::contract_net::ledger::{Command, CommandError, Event as Entry};
 use althing::contract_net::manager::{Config, Input, Timer};
-use althing::contract_net::{AgentId, Ledger, Message};
+use althing::contract_net::{Ack, AgentId, Epoch, Ledger, Message, contractor};
 
 use super::things::with_a_cancelled_task;
 use super::{Scene, id, plain};
-use crate::subject::{BOSS, Boss, BossExt, count, node};
+use crate::subject::{BOSS, Boss, BossExt, TASK, Worker, WorkerExt, ack, claim, count, done, failed, node};
 
 /// Contractor 1 does this new task.
 fn complete(scene: &mut Scene, task: u64) {
@@ -137,4 +137,30 @@ fn a_manager_whose_disk_lists_it_as_an_agent_sends_itself_no_floor() {
     complete(&mut scene, 1);
     scene.ask(Input::Forget(id(1)));
     assert_eq!(floors(&scene), [(2, 1)]);
+}
+
+#[test]
+fn the_manager_cannot_tell_whether_a_forgotten_task_was_paid_for() {
+    let mut scene = Scene::new([1]);
+    complete(&mut scene, TASK.get());
+    scene.ask(Input::Forget(TASK));
+
+    for late in [done(1), failed(1), claim(1, 1)] {
+        scene.hear(1, late);
+        assert_eq!(scene.boss.sent(), [(1, ack(1, Ack::Forgotten))]);
+    }
+}
+
+#[test]
+fn a_contractor_without_a_result_knows_that_a_forgotten_task_was_not_paid_for() {
+    let mut has_failed = Worker::executing();
+    has_failed.ask(contractor::Input::Failed { task: TASK, epoch: Epoch::new(1) });
+
+    for (mut worker, told) in [(Worker::reporting(), Ack::Forgotten), (has_failed, Ack::Stale)] {
+        worker.hear(BOSS, ack(1, Ack::Forgotten));
+        assert_eq!(
+            worker.told(),
+            [contractor::Output::Settled { task: TASK, epoch: Epoch::new(1), ack: told }]
+        );
+    }
 }

@@ -1,9 +1,12 @@
 //! One small example for each rule of the manager's queue, and of forgetting. Tasks and contractors are plain numbers here.
 
+mod absence;
 mod durations;
+mod epochs;
 mod failures;
 mod floor;
 mod forgetting;
+mod recalls;
 mod room;
 mod silence;
 mod things;

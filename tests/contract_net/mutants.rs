@@ -2,15 +2,18 @@
 //! violates the contract of a machine.
 
 use althing::clock::Drift;
+use althing::contract_net::contractor::Promise;
 use althing::contract_net::ids::{Claim, Epoch, Round, Tenure};
 use althing::contract_net::lease::LeaseTooLong;
+use althing::contract_net::ledger::ReleaseReason;
 use althing::contract_net::rules::{BidTerms, Moment};
-use althing::contract_net::{Phase, Published, Rules};
+use althing::contract_net::{Ack, Phase, Published, Rules};
 use althing_test_support::sized;
 
 use crate::world::{Host, Plan, World};
 
-/// The published rules with one of them broken. `docs/checking/invariants.md` lists these names.
+/// The published rules with one of them broken. `docs/checking/invariants.md` lists these names, up to `LateGoCounts`.
+/// The later ones break the laws for a team that changes, in the tests of [`queue`](crate::queue).
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Mutant {
     EagerBidder,
@@ -30,6 +33,14 @@ pub(crate) enum Mutant {
     LeaseBeginsAtGo,
     WorkBeginsAtAward,
     LateGoCounts,
+    PassIsFinal,
+    AbsenceIsAPass,
+    AbsenceHoldsReserve,
+    ResumesForEver,
+    OwnBackoffOnly,
+    LostTaskGoesLast,
+    ForgottenIsStale,
+    FirstEpochIgnored,
 }
 
 impl Rules for Mutant {
@@ -103,6 +114,39 @@ impl Rules for Mutant {
 
     fn go_counts(&self, granted: Claim, running: Option<Claim>) -> bool {
         *self == Self::LateGoCounts || Published.go_counts(granted, running)
+    }
+
+    fn recalls(&self) -> bool {
+        *self != Self::PassIsFinal && Published.recalls()
+    }
+
+    fn waits_for_absent(&self, is_raise_due: bool) -> bool {
+        *self == Self::AbsenceHoldsReserve
+            || *self != Self::AbsenceIsAPass && Published.waits_for_absent(is_raise_due)
+    }
+
+    fn may_resume(&self, begun: &Promise) -> bool {
+        *self == Self::ResumesForEver && begun.idempotent || Published.may_resume(begun)
+    }
+
+    fn shares_backoff(&self, own_failures: u32, all_failures: u32) -> bool {
+        if *self == Self::OwnBackoffOnly {
+            own_failures > 0
+        } else {
+            Published.shares_backoff(own_failures, all_failures)
+        }
+    }
+
+    fn goes_first(&self, cause: ReleaseReason) -> bool {
+        *self != Self::LostTaskGoesLast && Published.goes_first(cause)
+    }
+
+    fn ack_without_record(&self) -> Ack {
+        if *self == Self::ForgottenIsStale { Ack::Stale } else { Published.ack_without_record() }
+    }
+
+    fn lift_epoch(&self, next: Epoch, first: Epoch) -> Epoch {
+        if *self == Self::FirstEpochIgnored { next } else { Published.lift_epoch(next, first) }
     }
 }
 

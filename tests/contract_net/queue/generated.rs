@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use althing::contract_net::ledger::Event;
-use althing::contract_net::{AgentId, Phase};
+use althing::contract_net::{AgentId, Phase, Rules};
 use althing_test_support::sized;
 
 use super::host::{Host, MAX_DELAY};
@@ -11,15 +11,15 @@ use super::workload::{Agent, RESERVE, Task, Workload};
 
 /// Every generated workload is over by then.
 const END: u64 = 600_000;
-const TIME_FOR_BIDS: u64 = 250;
-const FEW_ROUND_TRIPS: u64 = 10 * 2 * MAX_DELAY;
+pub(super) const TIME_FOR_BIDS: u64 = 250;
+pub(super) const FEW_ROUND_TRIPS: u64 = 10 * 2 * MAX_DELAY;
 
-fn seeds() -> std::ops::Range<u64> {
+pub(super) fn seeds() -> std::ops::Range<u64> {
     0..sized(40, 1_000)
 }
 
 /// Healthy agents with skills, prices and passes. The tasks come in a burst or in a stream.
-fn healthy(seed: u64) -> (Workload, fastrand::Rng) {
+pub(super) fn healthy(seed: u64) -> (Workload, fastrand::Rng) {
     let mut rng = fastrand::Rng::with_seed(seed);
     let agents = (0..rng.usize(1..=6))
         .map(|_| Agent {
@@ -46,20 +46,20 @@ fn add_touches(workload: &mut Workload, rng: &mut fastrand::Rng) {
     }
 }
 
-fn break_some_agents(workload: &mut Workload, rng: &mut fastrand::Rng) {
+pub(super) fn break_some_agents(workload: &mut Workload, rng: &mut fastrand::Rng) {
     for agent in &mut workload.agents {
         agent.is_broken = rng.u8(0..3) == 0;
     }
 }
 
-fn kill_some_agents(workload: &mut Workload, rng: &mut fastrand::Rng) {
+pub(super) fn kill_some_agents(workload: &mut Workload, rng: &mut fastrand::Rng) {
     for agent in &mut workload.agents {
         agent.dies_at = (rng.u8(0..4) == 0).then(|| rng.u64(0..5_000));
     }
 }
 
 /// Everything goes wrong.
-fn stormy(seed: u64) -> Workload {
+pub(super) fn stormy(seed: u64) -> Workload {
     let (mut workload, mut rng) = healthy(seed);
     add_touches(&mut workload, &mut rng);
     break_some_agents(&mut workload, &mut rng);
@@ -80,7 +80,7 @@ fn stormy(seed: u64) -> Workload {
 }
 
 /// Each task that some agent can be relied on to finish must be done, unless it was cancelled.
-fn assert_all_done(workload: &Workload, host: &Host<'_>) {
+pub(super) fn assert_all_done(workload: &Workload, host: &Host<'_, impl Rules>) {
     for task in (0..workload.tasks.len()).filter(|task| workload.finishers(*task).next().is_some()) {
         let phase = host.phase(task);
         assert!(
@@ -186,8 +186,9 @@ fn the_oldest_task_gets_the_next_room() {
         // Tasks that are up for auction at the same time may start in any order.
         for shift in &host.shifts {
             let is_up_for_auction = |task| {
-                host.asked.iter().any(|&(time, asked)| {
-                    asked == task && time <= shift.start && shift.start <= time + 8 * MAX_DELAY
+                host.asked.iter().any(|request| {
+                    request.task == task
+                        && (request.time..=request.time + 8 * MAX_DELAY).contains(&shift.start)
                 })
             };
             for older in (0..shift.task).filter(|older| workload.would_bid(shift.agent, *older)) {

@@ -6,6 +6,8 @@ use althing::Capabilities;
 use althing::contract_net::{Money, Ratio, Terms};
 
 pub(super) const RESERVE: u64 = 100;
+/// Longer than the time for bids.
+pub(super) const SLOW_ANSWER: u64 = 600;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Workload {
@@ -21,8 +23,20 @@ pub(super) struct Workload {
     pub(super) windows: bool,
     /// Whether the host forgets each task when it ends.
     pub(super) forgets: bool,
+    /// All work that begins in this time fails at once.
+    pub(super) service_outage: Span,
+    /// Whether the first acknowledgement of a result is lost.
+    pub(super) loses_first_ack: bool,
+    /// When the manager starts with an empty ledger and a higher first epoch. It gets the members and the task numbers again.
+    pub(super) new_ledger_at: Option<u64>,
+    /// Whether all messages take equally long, so that one more message changes the time of no other.
+    pub(super) has_fixed_delay: bool,
     pub(super) seed: u64,
 }
+
+/// From the first time until just before the second. The default is empty.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Span(pub(super) u64, pub(super) u64);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Agent {
@@ -33,7 +47,15 @@ pub(super) struct Agent {
     /// Whether all its work fails at once.
     pub(super) is_broken: bool,
     pub(super) dies_at: Option<u64>,
+    pub(super) joins_at: u64,
     pub(super) leaves_at: Option<u64>,
+    pub(super) rejoins_at: Option<u64>,
+    /// When it passes on every task, as at a rate limit.
+    pub(super) passes_during: [Span; 2],
+    /// When each answer takes another [`SLOW_ANSWER`].
+    pub(super) slow_during: Span,
+    /// When it is down. It restarts afterwards.
+    pub(super) down_during: Span,
 }
 
 #[derive(Clone, Debug)]
@@ -46,6 +68,11 @@ pub(super) struct Task {
     pub(super) touches: Vec<u8>,
     pub(super) rounds: u32,
     pub(super) cancelled_at: Option<u64>,
+    /// Whether its reserve doubles with each round that nobody wants.
+    pub(super) is_rising: bool,
+    pub(super) is_idempotent: bool,
+    /// Whether its worker crashes and restarts before it is done.
+    pub(super) kills_worker: bool,
 }
 
 impl Workload {
@@ -68,8 +95,14 @@ impl Workload {
             self.would_bid(index, task)
                 && !agent.is_broken
                 && agent.dies_at.is_none()
-                && agent.leaves_at.is_none()
+                && (agent.leaves_at.is_none() || agent.rejoins_at.is_some())
         })
+    }
+}
+
+impl Span {
+    pub(super) fn contains(self, time: u64) -> bool {
+        (self.0..self.1).contains(&time)
     }
 }
 
@@ -83,8 +116,18 @@ impl Agent {
             millis_to_bid: 0,
             is_broken: false,
             dies_at: None,
+            joins_at: 0,
             leaves_at: None,
+            rejoins_at: None,
+            passes_during: [Span::default(); 2],
+            slow_during: Span::default(),
+            down_during: Span::default(),
         }
+    }
+
+    /// A healthy agent that passes on every task during this time.
+    pub(super) fn passing(span: Span) -> Self {
+        Self { passes_during: [span, Span::default()], ..Self::at(1) }
     }
 }
 
@@ -99,14 +142,19 @@ impl Task {
             touches: Vec::new(),
             rounds: u32::MAX,
             cancelled_at: None,
+            is_rising: false,
+            is_idempotent: false,
+            kills_worker: false,
         }
     }
 
     pub(super) fn terms(&self) -> Terms {
         let reserve = Money::new(RESERVE);
         let rounds = NonZeroU32::new(self.rounds).expect("a task has a round");
-        Terms::new(reserve)
-            .offered(reserve, Ratio::ONE, rounds)
+        let escalation = if self.is_rising { Ratio::new(2, 1).expect("more than one") } else { Ratio::ONE };
+
+        Terms { idempotent: self.is_idempotent, ..Terms::new(reserve) }
+            .offered(reserve, escalation, rounds)
             .needing(Capabilities::from_bits(self.needs))
             .touching(self.touches.iter().map(|thing| thing.to_string().into()))
     }

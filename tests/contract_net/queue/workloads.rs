@@ -6,15 +6,15 @@ use althing_test_support::sized;
 use super::host::Host;
 use super::workload::{Agent, RESERVE, Task, Workload};
 
-const SECOND: u64 = 1_000;
-const HOUR: u64 = 3_600 * SECOND;
+pub(super) const SECOND: u64 = 1_000;
+pub(super) const HOUR: u64 = 3_600 * SECOND;
 
 /// Healthy agents, of which the first is the cheapest.
-fn team(size: u64) -> Vec<Agent> {
+pub(super) fn team(size: u64) -> Vec<Agent> {
     (0..size).map(|index| Agent::at(index.min(RESERVE))).collect()
 }
 
-fn last_end(host: &Host<'_>) -> u64 {
+pub(super) fn last_end(host: &Host<'_>) -> u64 {
     host.shifts.iter().map(|shift| shift.end).max().expect("some work was done")
 }
 

@@ -1,35 +1,39 @@
 //! Runs a workload, and records what a user can see of it.
 
+mod agents;
+
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
 use althing::clock::Timing;
 use althing::contract_net::participant::{Config, Disk, Input, Output, Participant, Timer};
 use althing::contract_net::{
-    Bid, BidId, Digest, Epoch, Ledger, Manager, Money, Phase, TaskId, contractor, ledger, manager,
+    Ack, Epoch, Ledger, LowestCost, Manager, Message, Phase, Published, Round, Rules, TaskId, contractor,
+    ledger, manager,
 };
 use althing::{Capabilities, Durable, Event, Machine, NodeId, Op, Outbox};
 
-use super::workload::Workload;
+use super::workload::{Span, Workload};
 
 /// A message takes from 1 millisecond to this long, so messages overtake each other.
 pub(super) const MAX_DELAY: u64 = 5;
-/// A worker notices `Stop` only after this long, which is nearly all that the default timing allows.
-const MILLIS_TO_STOP: u64 = 200;
 const MANAGER: NodeId = NodeId::outside(0);
 
-pub(super) struct Host<'a> {
+pub(super) struct Host<'a, R: Rules = Published> {
     workload: &'a Workload,
     pub(super) now: u64,
     rng: fastrand::Rng,
-    nodes: Vec<Node>,
+    nodes: Vec<Node<R>>,
     /// What is due, by its time and then in the order in which it was scheduled.
-    agenda: BTreeMap<Due, (NodeId, Happening)>,
+    agenda: BTreeMap<Due, (NodeId, Happening<R>)>,
     scheduled: u64,
     /// All work that has begun, in that order.
     pub(super) shifts: Vec<Shift>,
-    /// When an agent was asked to bid for which task.
-    pub(super) asked: Vec<(u64, usize)>,
+    /// All requests for a bid that have reached an agent, in that order.
+    pub(super) asked: Vec<Request>,
+    /// What the agents were told about their awards.
+    pub(super) settlements: Vec<Settlement>,
+    loses_next_ack: bool,
     /// The manager's events, with their times.
     pub(super) events: Vec<(u64, ledger::Event)>,
     pub(super) manager_writes: u64,
@@ -40,14 +44,15 @@ pub(super) struct Host<'a> {
 
 type Due = (u64, u64);
 
-struct Node {
-    config: Config,
-    machine: Participant,
+struct Node<R: Rules> {
+    config: Config<LowestCost, R>,
+    machine: Participant<LowestCost, R>,
     disk: Disk,
     timers: BTreeMap<Timer, Due>,
     /// For each task at work, its index in `shifts`, and when it will end.
     work: BTreeMap<TaskId, (usize, Due)>,
     is_dead: bool,
+    is_down: bool,
 }
 
 /// One agent's work on one task.
@@ -55,26 +60,59 @@ struct Node {
 pub(super) struct Shift {
     pub(super) agent: usize,
     pub(super) task: usize,
+    pub(super) epoch: Epoch,
     pub(super) start: u64,
     pub(super) end: u64,
 }
 
-enum Happening {
-    Event(Event<Participant>),
+/// An agent was asked to bid.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Request {
+    pub(super) time: u64,
+    pub(super) agent: usize,
+    pub(super) task: usize,
+    pub(super) round: Round,
+    /// Whether the agent has passed, or bid above the reserve.
+    pub(super) is_unwilling: bool,
+}
+
+/// An agent was told that its award is over.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Settlement {
+    pub(super) task: TaskId,
+    pub(super) epoch: Epoch,
+    pub(super) ack: Ack,
+}
+
+enum Happening<R: Rules> {
+    Event(Event<Participant<LowestCost, R>>),
     Restart,
     Death,
+    Outage,
+    Recovery,
+    NewLedger,
 }
 
 impl<'a> Host<'a> {
     /// Runs the workload until nothing is left to do, or until this time.
     pub(super) fn run(workload: &'a Workload, until: u64) -> Self {
-        let mut host = Self::new(workload);
+        Self::run_with(Published, workload, until)
+    }
+
+    pub(super) fn new(workload: &'a Workload) -> Self {
+        Self::with(Published, workload)
+    }
+}
+
+impl<'a, R: Rules> Host<'a, R> {
+    pub(super) fn run_with(rules: R, workload: &'a Workload, until: u64) -> Self {
+        let mut host = Self::with(rules, workload);
         host.run_until(until);
         host
     }
 
-    pub(super) fn new(workload: &'a Workload) -> Self {
-        let manager = manager::Config::new(MANAGER);
+    pub(super) fn with(rules: R, workload: &'a Workload) -> Self {
+        let manager = manager::Config::new(MANAGER).with_rules(rules);
         let manager = if workload.windows { manager.with_windows() } else { manager };
         let mut host = Self {
             workload,
@@ -85,27 +123,17 @@ impl<'a> Host<'a> {
             scheduled: 0,
             shifts: Vec::new(),
             asked: Vec::new(),
+            settlements: Vec::new(),
+            loses_next_ack: workload.loses_first_ack,
             events: Vec::new(),
             manager_writes: 0,
             messages: 0,
             most_timers: 0,
         };
 
-        for (agent, node) in workload.agents.iter().zip((1..).map(NodeId::outside)) {
-            let capacity = NonZeroU32::new(agent.capacity).expect("an agent has a slot");
-            let config = contractor::Config::new(node, MANAGER, capacity).expect("it is not the manager");
-            host.nodes.push(Node::new(Config::Contractor(config)));
-
-            let capabilities = Capabilities::from_bits(agent.skills);
-            host.input(0, MANAGER, manager::Input::Join { node, capabilities, capacity });
-            if let Some(time) = agent.dies_at {
-                host.schedule(time, node, Happening::Death);
-            }
-            if let Some(time) = agent.leaves_at {
-                host.input(time, MANAGER, manager::Input::Leave(node));
-            }
+        for index in 0..workload.agents.len() {
+            host.add_agent(index, rules);
         }
-
         for (planned, task) in workload.tasks.iter().zip((0..).map(TaskId::new)) {
             host.input(planned.created_at, MANAGER, manager::Input::Create { task, terms: planned.terms() });
             if let Some(time) = planned.cancelled_at {
@@ -115,7 +143,35 @@ impl<'a> Host<'a> {
         for &(time, node) in &workload.restarts {
             host.schedule(time, NodeId::outside(node), Happening::Restart);
         }
+        if let Some(time) = workload.new_ledger_at {
+            host.schedule(time, MANAGER, Happening::NewLedger);
+        }
         host
+    }
+
+    fn add_agent(&mut self, index: usize, rules: R) {
+        let agent = self.workload.agents[index];
+        let node = NodeId::outside(index as u32 + 1);
+        let capacity = NonZeroU32::new(agent.capacity).expect("an agent has a slot");
+        let config = contractor::Config::new(node, MANAGER, capacity).expect("it is not the manager");
+        self.nodes.push(Node::new(Config::Contractor(config.with_rules(rules))));
+
+        let capabilities = Capabilities::from_bits(agent.skills);
+        for time in std::iter::once(agent.joins_at).chain(agent.rejoins_at) {
+            self.input(time, MANAGER, manager::Input::Join { node, capabilities, capacity });
+        }
+        if let Some(time) = agent.dies_at {
+            self.schedule(time, node, Happening::Death);
+        }
+        if let Some(time) = agent.leaves_at {
+            self.input(time, MANAGER, manager::Input::Leave(node));
+        }
+
+        let Span(start, end) = agent.down_during;
+        if start < end {
+            self.schedule(start, node, Happening::Outage);
+            self.schedule(end, node, Happening::Recovery);
+        }
     }
 
     /// Returns whether anything is left to do.
@@ -123,7 +179,8 @@ impl<'a> Host<'a> {
         while let Some(next) = self.agenda.first_entry().filter(|next| next.key().0 <= until) {
             let ((time, _), (id, happening)) = next.remove_entry();
             self.now = time;
-            if self.nodes[id.index()].is_dead {
+            let node = &self.nodes[id.index()];
+            if node.is_dead || node.is_down && !matches!(happening, Happening::Recovery) {
                 continue;
             }
 
@@ -134,6 +191,15 @@ impl<'a> Host<'a> {
                     self.stop_node(id);
                     self.nodes[id.index()].is_dead = true;
                 }
+                Happening::Outage => {
+                    self.stop_node(id);
+                    self.nodes[id.index()].is_down = true;
+                }
+                Happening::Recovery => {
+                    self.nodes[id.index()].is_down = false;
+                    self.restart(id);
+                }
+                Happening::NewLedger => self.replace_ledger(),
             }
         }
         !self.agenda.is_empty()
@@ -147,7 +213,7 @@ impl<'a> Host<'a> {
         self.ledger().task(TaskId::new(task as u64)).map(|known| known.phase)
     }
 
-    pub(super) fn manager(&self) -> &Manager {
+    pub(super) fn manager(&self) -> &Manager<LowestCost, R> {
         self.nodes[0].machine.manager().expect("node 0 is the manager")
     }
 
@@ -172,6 +238,13 @@ impl<'a> Host<'a> {
         self.events.iter().filter(|(_, event)| matches!(event, ledger::Event::Accepted { .. })).count()
     }
 
+    /// How many rounds have ended because nobody wanted the task.
+    pub(super) fn count_unwanted_rounds(&self) -> usize {
+        let is_unwanted =
+            |event| matches!(event, ledger::Event::Reannounced { .. } | ledger::Event::Unallocated { .. });
+        self.events.iter().filter(|(_, event)| is_unwanted(*event)).count()
+    }
+
     /// When work on the task first began.
     pub(super) fn start_of(&self, task: usize) -> Option<u64> {
         self.shifts.iter().find(|shift| shift.task == task).map(|shift| shift.start)
@@ -179,14 +252,14 @@ impl<'a> Host<'a> {
 
     /// The size of all machines, disks and timers, whatever the size of their numbers.
     pub(super) fn size(&self) -> usize {
-        let text = |node: &Node| format!("{:?}{:?}{:?}", node.machine, node.disk, node.timers);
+        let text = |node: &Node<R>| format!("{:?}{:?}{:?}", node.machine, node.disk, node.timers);
         self.nodes
             .iter()
             .map(|node| text(node).chars().filter(|letter| !letter.is_ascii_digit()).count())
             .sum()
     }
 
-    fn step(&mut self, id: NodeId, event: Event<Participant>) {
+    fn step(&mut self, id: NodeId, event: Event<Participant<LowestCost, R>>) {
         let node = &mut self.nodes[id.index()];
         match &event {
             Event::Timer(timer) => {
@@ -213,6 +286,28 @@ impl<'a> Host<'a> {
         self.perform(id, out);
     }
 
+    /// The time is a first epoch above all earlier ones, because no task has had an award in each millisecond.
+    fn replace_ledger(&mut self) {
+        let manager = &mut self.nodes[0];
+        let old = std::mem::take(&mut manager.disk).ledger;
+        if let Config::Manager(config) = &mut manager.config {
+            *config = config.with_first_epoch(Epoch::new(self.now));
+        }
+        self.restart(MANAGER);
+
+        for (id, agent) in old.agents().filter(|(_, agent)| agent.is_member) {
+            let join = manager::Input::Join {
+                node: id.node(),
+                capabilities: agent.capabilities,
+                capacity: agent.capacity,
+            };
+            self.input(self.now, MANAGER, join);
+        }
+        for (task, known) in old.tasks() {
+            self.input(self.now, MANAGER, manager::Input::Create { task, terms: known.terms.clone() });
+        }
+    }
+
     /// Ends the node's work, and drops its timers.
     fn stop_node(&mut self, id: NodeId) {
         let node = &mut self.nodes[id.index()];
@@ -225,7 +320,7 @@ impl<'a> Host<'a> {
         }
     }
 
-    fn perform(&mut self, id: NodeId, mut out: Outbox<Participant>) {
+    fn perform(&mut self, id: NodeId, mut out: Outbox<Participant<LowestCost, R>>) {
         for op in out.drain() {
             match op {
                 Op::Write(write) => {
@@ -233,6 +328,11 @@ impl<'a> Host<'a> {
                     self.manager_writes += u64::from(id == MANAGER);
                 }
                 Op::Sync => {}
+                Op::Send { message: Message::ReportAck { ack: Ack::Accepted, .. }, .. }
+                    if self.loses_next_ack =>
+                {
+                    self.loses_next_ack = false;
+                }
                 Op::Send { to, message } => {
                     self.messages += 1;
                     for delay in self.draw_delays() {
@@ -260,6 +360,10 @@ impl<'a> Host<'a> {
 
     /// The delay of each copy of a message that arrives.
     fn draw_delays(&mut self) -> Vec<u64> {
+        if self.workload.has_fixed_delay {
+            return vec![MAX_DELAY];
+        }
+
         let mut delays = Vec::new();
         if self.rng.u32(0..100) >= self.workload.percent_lost {
             delays.push(self.rng.u64(1..=MAX_DELAY));
@@ -282,61 +386,6 @@ impl<'a> Host<'a> {
         }
     }
 
-    fn obey(&mut self, id: NodeId, output: contractor::Output) {
-        let index = id.index() - 1;
-        let agent = self.workload.agents[index];
-        match output {
-            contractor::Output::Asked { task, round, .. } => {
-                self.asked.push((self.now, task.get() as usize));
-                let cost = Money::new(agent.cost);
-                let bid = Bid { id: BidId::new(1), cost, capability_match: 0, time_estimate: 0 };
-                let passes = index < 64 && self.workload.tasks[task.get() as usize].passers >> index & 1 == 1;
-                let answer = if passes {
-                    contractor::Input::Pass { task, round }
-                } else {
-                    contractor::Input::Bid { task, round, bid }
-                };
-                self.input(self.now + agent.millis_to_bid, id, answer);
-            }
-            contractor::Output::Start { task, epoch } => self.start_work(id, task, epoch),
-            contractor::Output::Stop { task, epoch } => {
-                if let Some((shift, due)) = self.nodes[id.index()].work.remove(&task) {
-                    self.agenda.remove(&due);
-                    let end = due.0.min(self.now + MILLIS_TO_STOP);
-                    self.end_shift(shift, end, task, contractor::Input::Failed { task, epoch });
-                }
-            }
-            contractor::Output::Settled { .. } | contractor::Output::Refused(_) => {}
-        }
-    }
-
-    fn start_work(&mut self, id: NodeId, task: TaskId, epoch: Epoch) {
-        let shift =
-            Shift { agent: id.index() - 1, task: task.get() as usize, start: self.now, end: self.now };
-        self.shifts.push(shift);
-
-        let latest = self.shifts.len() - 1;
-        if self.workload.agents[shift.agent].is_broken {
-            self.end_shift(latest, self.now, task, contractor::Input::Failed { task, epoch });
-        } else {
-            let end = self.now + self.workload.tasks[shift.task].millis;
-            self.end_shift(
-                latest,
-                end,
-                task,
-                contractor::Input::Finished { task, epoch, result: Digest::new(1) },
-            );
-        }
-    }
-
-    /// Plans the end of a shift, and what the worker then reports.
-    fn end_shift(&mut self, shift: usize, end: u64, task: TaskId, report: contractor::Input) {
-        self.shifts[shift].end = end;
-        let id = NodeId::outside(self.shifts[shift].agent as u32 + 1);
-        let due = self.input(end, id, report);
-        self.nodes[id.index()].work.insert(task, (shift, due));
-    }
-
     fn disarm(&mut self, id: NodeId, timer: Timer) {
         if let Some(due) = self.nodes[id.index()].timers.remove(&timer) {
             self.agenda.remove(&due);
@@ -347,7 +396,7 @@ impl<'a> Host<'a> {
         self.schedule(time, id, Happening::Event(Event::Input(input.into())))
     }
 
-    fn schedule(&mut self, time: u64, id: NodeId, happening: Happening) -> Due {
+    fn schedule(&mut self, time: u64, id: NodeId, happening: Happening<R>) -> Due {
         self.scheduled += 1;
         let due = (time, self.scheduled);
         self.agenda.insert(due, (id, happening));
@@ -355,8 +404,8 @@ impl<'a> Host<'a> {
     }
 }
 
-impl Node {
-    fn new(config: Config) -> Self {
+impl<R: Rules> Node<R> {
+    fn new(config: Config<LowestCost, R>) -> Self {
         Self {
             config,
             machine: Participant::restart(config, Disk::default(), &mut Outbox::new()),
@@ -364,6 +413,7 @@ impl Node {
             timers: BTreeMap::new(),
             work: BTreeMap::new(),
             is_dead: false,
+            is_down: false,
         }
     }
 }

@@ -11,9 +11,12 @@ use stateright::Property;
 use crate::contract_net::{self, History, MANAGER, Market, RESERVE, bid_of, is_renewal};
 use crate::system::{Envelope, Scenario, System};
 
+const TASK: TaskId = TaskId::new(1);
+
 /// A [`Market`] with one task, on a network that forges announcements, bids, refusals and rejections.
 ///
 /// Work finishes or fails, and leases expire. No lease is renewed, no pause ends, no contractor leaves, and no task is forgotten.
+/// Nobody passes, and the time for bids ends only after a bid, so only an award ends a round.
 #[derive(Clone, Debug)]
 pub struct ForgingMarket<R> {
     market: Market<R>,
@@ -24,7 +27,7 @@ impl<R: Rules> ForgingMarket<R> {
     /// Builds a system with [this module's faults](super). The manager gives the task up after `rounds` rounds of bids.
     pub fn system(contractors: u8, rounds: u8, rules: R) -> System<Self> {
         let market = Market { contractors, tasks: 1, rounds: rounds.into(), awards_only: false, rules };
-        let task = TaskId::new(1);
+        let task = TASK;
         let offer =
             Offer { needs: Capabilities::NONE, reserve: RESERVE, pricing: Pricing::AsBid, idempotent: false };
         let mut forged = Vec::new();
@@ -78,6 +81,12 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
         timers.retain(|timer| !is_renewal(timer));
         // The end of a pause only repeats an announcement, which the network forges anyway. It would double the states.
         timers.retain(|timer| !matches!(timer, Timer::Manager(manager::Timer::Pause(_))));
+
+        // After a deadline without a bid, the task only goes on waiting. That would double the states again, and add no history.
+        let auction = node.manager().and_then(|manager| manager.auction(TASK));
+        if auction.is_some_and(|auction| auction.bids().next().is_none()) {
+            timers.retain(|timer| *timer != manager::Timer::Bids(TASK).into());
+        }
         timers
     }
 

@@ -1,6 +1,7 @@
-//! Two ways to check a [`System`]: [`search`] visits every state, and [`fuzz`] follows one random run.
+//! Ways to check a [`System`]: [`search`] visits every state, [`fuzz`] follows one random run, and [`sample`] follows many.
 
 use std::num::NonZeroUsize;
+use std::ops::Range;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 use std::{error, fmt, panic};
@@ -11,6 +12,9 @@ pub use crate::mistakes::Mistake;
 use crate::run::{Bug, Run};
 use crate::system::{Scenario, System};
 use crate::{mistakes, odds};
+
+/// The length of the input of each run of [`sample`]. Each byte makes the run longer.
+const SAMPLE_BYTES: usize = 2_000;
 
 /// Lets stateright visit every reachable state, on one thread, and returns the number of states.
 ///
@@ -41,10 +45,37 @@ pub fn search_on_all_cores<S: Scenario + Clone + Send + Sync + 'static>(
 /// The bytes choose the first actions and seed the rest of the run, so a few bytes are enough. The same bytes give the same
 /// run on every platform and with every Rust release.
 ///
-/// One run need not reach the `sometimes` properties, so only [`search`] checks those. A machine's panic is returned as a
+/// One run need not reach the `sometimes` properties, so only [`search`] and [`sample`] check those. A machine's panic is returned as a
 /// [`Failure`], with its run.
 pub fn fuzz<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Result<(), Failure> {
     verdict(system, Run::follow_states(system, odds::sampler(system, bytes)))
+}
+
+/// Follows one long random run for each seed, taking the systems in turn. The same seeds always give the same runs.
+///
+/// This checks the invariants as [`fuzz`] does. In addition, some run must reach each `sometimes` property.
+///
+/// # Panics
+/// If there are no systems.
+pub fn sample<S: Scenario>(systems: &[System<S>], seeds: Range<u32>) -> Result<(), Failure> {
+    assert!(!systems.is_empty(), "a sample needs at least one system");
+    let mut unreached = S::properties();
+    unreached.retain(|property| property.expectation == Expectation::Sometimes);
+
+    for seed in seeds {
+        let system = &systems[seed as usize % systems.len()];
+        let mut bytes = seed.to_le_bytes().to_vec();
+        bytes.resize(SAMPLE_BYTES, 0);
+
+        let mut choose = odds::sampler(system, &bytes);
+        let run = Run::follow_states(system, |state| {
+            unreached.retain(|witness| !(witness.condition)(system, state));
+            choose(state)
+        });
+        verdict(system, run)?;
+    }
+
+    unreached.first().map_or(Ok(()), |witness| Err(Failure::Unreached { property: witness.name }))
 }
 
 /// Like [`fuzz`], but each pair of bytes chooses the next action, and the run ends with the bytes. It finds fewer bugs per second.

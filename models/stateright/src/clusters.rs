@@ -1,8 +1,9 @@
-//! The clusters of the fuzz targets `election` and `contract_net`. Between them, they vary every setting.
+//! The clusters of the fuzz targets `election` and `contract_net`, which vary every setting, and those of the queue's random runs.
 
 use althing::contract_net;
 use althing::raft::election::{self, Term};
 
+use crate::contract_net::queue::QueueMarket;
 use crate::contract_net::{Market, VariedMarket};
 use crate::election::Servers;
 use crate::system::System;
@@ -55,5 +56,22 @@ pub fn contract_net<R: contract_net::Rules>(rules: R) -> Vec<System<VariedMarket
 
     let scenario = VariedMarket::new(Market { awards_only: true, ..market });
     clusters.push(System { scenario, max_crashes: 1, max_timeouts: Some(8), duplicates: true });
+    clusters
+}
+
+/// Contract nets with a backlog, and a team that changes.
+pub fn queue<R: contract_net::Rules>(rules: R) -> Vec<System<QueueMarket<R>>> {
+    let mut clusters = Vec::new();
+
+    for (contractors, backlog) in [(2, 2), (2, 6), (3, 3), (3, 8)] {
+        let market = QueueMarket::new(contractors, backlog, rules);
+
+        for scenario in [market, market.sharing_things()] {
+            // Repeated messages slow a run down, and crashes keep resetting the queue. So some runs have neither.
+            for (max_crashes, duplicates) in [(0, false), (8, false), (2, true)] {
+                clusters.push(System { scenario, max_crashes, max_timeouts: None, duplicates });
+            }
+        }
+    }
     clusters
 }

@@ -22,14 +22,14 @@ fn election_inputs(input: election::Input<()>) {
     let Advance(()) = input; // Offer it in `Servers::inputs`.
 }
 
-/// The model leaves out `Clear`. Only `VariedMarket` and `ForgettingMarket` offer `Cancel`.
+/// The model leaves out `Clear`. Only `VariedMarket`, `ForgettingMarket` and `QueueMarket` offer `Cancel`.
 fn manager_inputs(input: manager::Input) {
     use manager::Input::*;
 
     let (Create { .. } | Cancel(_) | Clear(_) | Join { .. } | Leave(_) | Forget(_)) = input; // Offer it in `Market::manager_inputs`.
 }
 
-/// The model leaves out `Pass`.
+/// Only `QueueMarket` offers `Pass`.
 fn contractor_inputs(input: contractor::Input) {
     use contractor::Input::*;
 

@@ -12,8 +12,8 @@ use stateright::Property;
 use super::{History, MANAGER, Market};
 use crate::system::{Scenario, System};
 
-const LARGE_CONTRACTOR: NodeId = NodeId::outside(1);
-const LARGE_CAPACITY: NonZeroU32 = NonZeroU32::new(2).expect("it is not 0");
+pub(super) const LARGE_CONTRACTOR: NodeId = NodeId::outside(1);
+pub(super) const LARGE_CAPACITY: NonZeroU32 = NonZeroU32::new(2).expect("it is not 0");
 
 /// A [`Market`] with three differences:
 ///
@@ -125,7 +125,7 @@ impl<R: Rules> Scenario for VariedMarket<R> {
 }
 
 /// The first two tasks can run together, and the third waits for both.
-fn things_of(task: TaskId) -> BTreeSet<Arc<str>> {
+pub(super) fn things_of(task: TaskId) -> BTreeSet<Arc<str>> {
     let things: &[&str] = match task.get() % 5 {
         1 | 4 => &["left"],
         2 => &["right"],

@@ -1,7 +1,8 @@
 //! Further mutants of the contract net's rules. Adding these to the public enum `ContractNetMutant` would break users' programs.
 
+use althing::contract_net::ledger::ReleaseReason;
 use althing::contract_net::rules::Moment;
-use althing::contract_net::{Claim, Phase, Published, Rules, TaskId};
+use althing::contract_net::{Ack, Claim, Phase, Published, Rules, TaskId};
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Mutant {
@@ -18,6 +19,24 @@ pub(crate) enum Mutant {
     ForgetsWhileStopping,
     /// A contractor drops its promises below the floor, but still handles messages about those tasks.
     FloorIgnored,
+    /// A contractor that has passed is not asked again in that round.
+    NoRecall,
+    /// No task may take a contractor's last free slot.
+    LastSlotStaysFree,
+    YoungerTakesRoom,
+    /// A dead worker's task goes to the end of the queue.
+    ExpiredGoesLast,
+    AbsenceUsesRounds,
+    /// A round waits for a silent member, although the others might bid at a higher reserve.
+    SilenceFreezesReserve,
+    DependenciesIgnored,
+    /// A contractor that has failed at a task competes for it like any other.
+    FailuresIgnored,
+    /// Only the contractors that have failed at a task back off.
+    BackoffIsNotShared,
+    FloorPassesOpenTask,
+    /// The manager tells a contractor that it is not paid for a forgotten task.
+    ForgottenMeansUnpaid,
 }
 
 impl Rules for Mutant {
@@ -51,5 +70,54 @@ impl Rules for Mutant {
 
     fn is_remembered(&self, task: TaskId, floor: TaskId) -> bool {
         *self == Self::FloorIgnored || Published.is_remembered(task, floor)
+    }
+
+    fn recalls(&self) -> bool {
+        *self != Self::NoRecall && Published.recalls()
+    }
+
+    fn leaves_room(&self, older: u32, free: u32) -> bool {
+        match self {
+            Self::LastSlotStaysFree => older + 1 < free,
+            Self::YoungerTakesRoom => true,
+            _ => Published.leaves_room(older, free),
+        }
+    }
+
+    fn goes_first(&self, cause: ReleaseReason) -> bool {
+        *self != Self::ExpiredGoesLast && Published.goes_first(cause)
+    }
+
+    fn waits_for_absent(&self, is_raise_due: bool) -> bool {
+        match self {
+            Self::AbsenceUsesRounds => false,
+            Self::SilenceFreezesReserve => true,
+            _ => Published.waits_for_absent(is_raise_due),
+        }
+    }
+
+    fn is_open(&self, phase: Phase) -> bool {
+        *self == Self::DependenciesIgnored && matches!(phase, Phase::Waiting { .. })
+            || Published.is_open(phase)
+    }
+
+    fn yields_to(&self, failures: u32, of_rival: u32) -> bool {
+        *self != Self::FailuresIgnored && Published.yields_to(failures, of_rival)
+    }
+
+    fn shares_backoff(&self, own_failures: u32, all_failures: u32) -> bool {
+        if *self == Self::BackoffIsNotShared {
+            own_failures > 0
+        } else {
+            Published.shares_backoff(own_failures, all_failures)
+        }
+    }
+
+    fn holds_floor(&self, phase: Phase) -> bool {
+        *self != Self::FloorPassesOpenTask && Published.holds_floor(phase)
+    }
+
+    fn ack_without_record(&self) -> Ack {
+        if *self == Self::ForgottenMeansUnpaid { Ack::Stale } else { Published.ack_without_record() }
     }
 }

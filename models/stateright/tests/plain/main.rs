@@ -9,6 +9,7 @@
 //! | [`majorities`] | can a candidate win without a majority of its own term? |
 //! | [`properties`] | does a random run of a larger cluster violate a guarantee? |
 //! | [`random_mutants`] | do those random runs catch each mutant, whatever the seed? |
+//! | [`queue`] | does the manager's queue keep its promises, and do the random runs catch a mutant of each? |
 //! | [`fuzzed`] | do the fuzz targets vary every setting, and do their clusters keep the guarantees? |
 //! | [`saved_inputs`] | do the same bytes still give the same run? |
 //! | [`stories`] | does a counterexample show what the nodes did? |
@@ -32,6 +33,7 @@ mod majorities;
 mod mutated;
 mod program;
 mod properties;
+mod queue;
 mod random_mutants;
 mod saved_inputs;
 mod searches;

@@ -7,10 +7,11 @@ use althing::raft::election::Published as PublishedElection;
 use althing_stateright::check::Failure;
 use althing_stateright::contract_net::{NO_DOUBLE_ASSIGNMENT, two_contractors};
 use althing_stateright::election::{ONE_LEADER_PER_TERM, default_settings, three_servers};
-use althing_stateright::mutants::{ContractNetMutant, ElectionMutant};
+use althing_stateright::mutants::ElectionMutant;
 use stateright::Model as _;
 
 use crate::Model;
+use crate::bugs::ManagerBug;
 use crate::progress::search;
 use crate::words::{describe_faults, describe_market, describe_servers};
 
@@ -69,7 +70,7 @@ fn contract_net() -> Example {
         cluster: describe_market(system.scenario.contractors, system.scenario.rounds),
         faults: describe_faults(&system),
         bug: "a manager that awards a task twice",
-        search_mutant: || search(two_contractors(ContractNetMutant::AwardedTwice)),
+        search_mutant: || search(two_contractors(ManagerBug::AwardedTwice)),
         explore: |address| {
             two_contractors(PublishedContractNet).checker().serve(address);
         },

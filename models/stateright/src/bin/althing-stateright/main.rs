@@ -1,6 +1,7 @@
 //! Checks the election, the contract net and Amdahl's law, and prints the results on one screen.
 
 mod amdahl;
+mod bugs;
 mod examples;
 mod progress;
 mod screen;

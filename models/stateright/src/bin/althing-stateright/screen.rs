@@ -7,7 +7,7 @@ use althing_stateright::check::Failure;
 use crate::Verdict;
 use crate::amdahl::{self, Team};
 use crate::examples::Example;
-use crate::searches::{FAULTS, Search};
+use crate::searches::{FAULTS, Method, Search};
 use crate::words::with_commas;
 
 /// If everything passes, the output fits a terminal of 80 columns and 24 rows.
@@ -16,7 +16,6 @@ pub(crate) fn check_all(out: &mut impl Write, searches: &[Search], teams: &[Team
 
     for group in searches.chunk_by(|a, b| a.guarantee == b.guarantee) {
         failures.extend(check_guarantee(out, group)?);
-        writeln!(out)?;
     }
     failures.extend(check_teams(out, teams)?);
 
@@ -25,6 +24,7 @@ pub(crate) fn check_all(out: &mut impl Write, searches: &[Search], teams: &[Team
 
 pub(crate) fn check_one(out: &mut impl Write, search: Search) -> io::Result<Verdict> {
     let failures = check_guarantee(out, &[search])?;
+    writeln!(out)?;
     conclude(out, &failures, "the guarantee holds here")
 }
 
@@ -68,9 +68,13 @@ fn check_guarantee(out: &mut impl Write, searches: &[Search]) -> io::Result<Vec<
 /// Model-checks the real protocol and then its mutant, prints the results, and returns any failure.
 fn run_search(out: &mut impl Write, search: &Search) -> io::Result<Option<String>> {
     let Search { bug, cluster, guarantee, .. } = search;
+    let (unit, catches, misses) = match search.method {
+        Method::Exhaustive => ("states", "search catches", "search MISSES"),
+        Method::Random => ("random runs", "runs catch", "runs MISS"),
+    };
 
-    let states = match (search.run)() {
-        Ok(states) => states,
+    let count = match (search.run)() {
+        Ok(count) => count,
         Err(failure) => {
             writeln!(out, "  FAILS for {cluster}.\n{failure}")?;
             return Ok(Some(match failure {
@@ -80,14 +84,14 @@ fn run_search(out: &mut impl Write, search: &Search) -> io::Result<Option<String
             }));
         }
     };
-    writeln!(out, "  holds for {cluster}: {} states.", with_commas(states))?;
+    writeln!(out, "  holds for {cluster}: {} {unit}.", with_commas(count))?;
 
     // A search that misses the mutant is too small to support the guarantee.
     let Some(steps) = steps_to_violate(guarantee, &(search.run_mutant)()) else {
-        writeln!(out, "    But the same search MISSES {bug}.")?;
+        writeln!(out, "    But the same {misses} {bug}.")?;
         return Ok(Some(format!("\"{guarantee}\" misses its mutant")));
     };
-    writeln!(out, "    The same search catches {bug}, in {steps} steps.")?;
+    writeln!(out, "    The same {catches} {bug}, in {steps} steps.")?;
     Ok(None)
 }
 
@@ -112,7 +116,7 @@ fn check_teams(out: &mut impl Write, teams: &[Team]) -> io::Result<Vec<String>> 
 }
 
 fn conclude(out: &mut impl Write, failures: &[String], success: &str) -> io::Result<Verdict> {
-    writeln!(out, "\n{FAULTS}")?;
+    writeln!(out, "{FAULTS}")?;
 
     if failures.is_empty() {
         writeln!(out, "PASSED: {success}.")?;
@@ -147,6 +151,7 @@ mod tests {
 
     fn search(run: Stub, run_mutant: Stub) -> Search {
         Search {
+            method: Method::Exhaustive,
             heading: "Safety",
             guarantee: "safety",
             cluster: String::new(),

@@ -2,13 +2,16 @@
 
 use althing::contract_net::Published as PublishedContractNet;
 use althing::raft::election::{Published as PublishedElection, Term};
-use althing_stateright::check::Failure;
+use althing_stateright::check::{Failure, sample};
+use althing_stateright::clusters;
 use althing_stateright::contract_net::NO_DOUBLE_ASSIGNMENT;
+use althing_stateright::contract_net::queue::NO_IDLE_WAIT;
 use althing_stateright::election::{ONE_LEADER_PER_TERM, Servers};
 use althing_stateright::forging::{ForgingMarket, ForgingServers};
-use althing_stateright::mutants::{ContractNetMutant, ElectionMutant};
+use althing_stateright::mutants::ElectionMutant;
 
 use crate::Model;
+use crate::bugs::ManagerBug;
 use crate::progress::search;
 use crate::words::{describe_market, describe_servers};
 
@@ -17,7 +20,11 @@ pub(crate) const FAULTS: &str = "\
 Each search has any number of crashes, and lost, reordered or repeated messages.
 A forged message can arrive although nobody sent it. `--help` lists more sizes.";
 
+/// The number of random runs through the queue. They take a few seconds.
+const QUEUE_RUNS: u32 = 360;
+
 pub(crate) struct Search {
+    pub(crate) method: Method,
     /// Names the main invariants that the search checks.
     pub(crate) heading: &'static str,
     /// The invariant that the mutant must violate.
@@ -28,13 +35,20 @@ pub(crate) struct Search {
     pub(crate) scope: &'static [&'static str],
     /// The mutant's bug.
     pub(crate) bug: &'static str,
+    /// Returns the number of states, or of random runs.
     pub(crate) run: Box<dyn Fn() -> Result<usize, Failure>>,
     pub(crate) run_mutant: Box<dyn Fn() -> Result<usize, Failure>>,
 }
 
-pub(crate) fn of_screen() -> [Search; 3] {
-    [Model::ElectionDefaults, Model::Election, Model::ContractNet]
-        .map(|model| with_sizes(model, &[]).expect("the default sizes are large enough"))
+#[derive(Clone, Copy)]
+pub(crate) enum Method {
+    Exhaustive,
+    Random,
+}
+
+pub(crate) fn of_screen() -> [Search; 4] {
+    let default = |model| with_sizes(model, &[]).expect("the default sizes are large enough");
+    [default(Model::ElectionDefaults), default(Model::Election), default(Model::ContractNet), queue()]
 }
 
 /// Missing sizes get their defaults. The error says why the sizes are too small.
@@ -66,6 +80,7 @@ fn election(model: Model, count: u8, terms: u8) -> Result<Search, &'static str> 
     let mutated = Servers { count, last_term, is_basic, rules: mutant };
 
     Ok(Search {
+        method: Method::Exhaustive,
         heading: "One leader per term",
         guarantee: ONE_LEADER_PER_TERM,
         cluster: describe_servers(&servers),
@@ -81,9 +96,10 @@ fn contract_net(contractors: u8, rounds: u8) -> Result<Search, &'static str> {
         return Err("the search needs at least 2 contractors and 2 rounds, or no task could change hands");
     }
 
-    let mutant = ContractNetMutant::AwardedTwice;
+    let mutant = ManagerBug::AwardedTwice;
 
     Ok(Search {
+        method: Method::Exhaustive,
         heading: "No double assignment, no work without a lease, no double payment",
         guarantee: NO_DOUBLE_ASSIGNMENT,
         cluster: describe_market(contractors, rounds.into()),
@@ -95,4 +111,21 @@ fn contract_net(contractors: u8, rounds: u8) -> Result<Search, &'static str> {
         run: Box::new(move || search(ForgingMarket::system(contractors, rounds, PublishedContractNet))),
         run_mutant: Box::new(move || search(ForgingMarket::system(contractors, rounds, mutant))),
     })
+}
+
+fn queue() -> Search {
+    let runs = QUEUE_RUNS as usize;
+
+    Search {
+        method: Method::Random,
+        heading: "No task waits beside a contractor that would take it, unless a timer runs",
+        guarantee: NO_IDLE_WAIT,
+        cluster: "backlogs, dependencies, passes and absent members".to_owned(),
+        scope: &[],
+        bug: "a pass that lasts for ever",
+        run: Box::new(move || sample(&clusters::queue(PublishedContractNet), 0..QUEUE_RUNS).map(|()| runs)),
+        run_mutant: Box::new(move || {
+            sample(&clusters::queue(ManagerBug::NoRecall), 0..QUEUE_RUNS).map(|()| runs)
+        }),
+    }
 }

@@ -1,0 +1,78 @@
+//! The random runs of the queue keep the manager's promises, and catch a mutant of each one.
+
+use althing::contract_net::participant::{Participant, Timer};
+use althing::contract_net::{Published, manager};
+use althing::{Event, Op};
+use althing_stateright::check::{Failure, fuzz, sample};
+use althing_stateright::clusters;
+use althing_stateright::contract_net::queue::{
+    ACKS_ARE_TRUE, ASKS_ONLY_WHO_CAN_START, BACKOFFS_HOLD, FEWEST_FAILURES_FIRST, FLOOR_IS_TRUE,
+    FORGETS_IN_TIME, NO_IDLE_WAIT, NO_WASTED_BID, OLDEST_FIRST, ONLY_UNWANTED_ROUNDS_END, QueueMarket,
+    RECALLS_WAIT,
+};
+use althing_stateright::system::System;
+use proptest::prelude::*;
+use proptest::sample::select;
+
+use crate::broken_rules::Mutant;
+use crate::bugs;
+use crate::properties::seeds;
+use crate::random_mutants::{assert_caught, assert_violates};
+use crate::size::sized;
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(sized(500, 20_000)))]
+
+    #[test]
+    fn the_queue_keeps_its_promises(system in select(clusters::queue(Published)), seed in seeds()) {
+        // A longer input gives a longer run.
+        fuzz(&system, &seed.repeat(250))?;
+    }
+}
+
+#[test]
+fn random_runs_catch_each_broken_rule_of_the_queue() {
+    for (mutant, invariant) in [
+        (Mutant::NoRecall, NO_IDLE_WAIT),
+        (Mutant::LastSlotStaysFree, NO_WASTED_BID),
+        (Mutant::YoungerTakesRoom, OLDEST_FIRST),
+        (Mutant::ExpiredGoesLast, OLDEST_FIRST),
+        (Mutant::AbsenceUsesRounds, ONLY_UNWANTED_ROUNDS_END),
+        (Mutant::SilenceFreezesReserve, ONLY_UNWANTED_ROUNDS_END),
+        (Mutant::DependenciesIgnored, ASKS_ONLY_WHO_CAN_START),
+        (Mutant::FailuresIgnored, FEWEST_FAILURES_FIRST),
+        (Mutant::BackoffIsNotShared, BACKOFFS_HOLD),
+        (Mutant::FloorPassesOpenTask, FLOOR_IS_TRUE),
+        (Mutant::ForgetsWhileStopping, FORGETS_IN_TIME),
+        (Mutant::ForgottenMeansUnpaid, ACKS_ARE_TRUE),
+    ] {
+        assert_caught(invariant, select(clusters::queue(mutant)));
+    }
+}
+
+#[test]
+fn random_runs_catch_a_wait_that_never_doubles() {
+    fn never_doubles(node: &mut Participant, event: Event<Participant>) -> Vec<Op<Participant>> {
+        let mut ops = bugs::real_step(node, event);
+        for op in &mut ops {
+            if let Op::Arm(Timer::Manager(manager::Timer::Recall(_, doublings))) = op {
+                *doublings = 0;
+            }
+        }
+        ops
+    }
+
+    // `with_bug` cannot tell an invariant that a step has paused halfway. Without crashes, no step does.
+    let mut systems = clusters::queue(Published);
+    systems.retain(|system| system.max_crashes == 0);
+    assert_violates(RECALLS_WAIT, select(systems), never_doubles);
+}
+
+#[test]
+fn a_sample_fails_if_no_run_reaches_a_witness() {
+    let scenario = QueueMarket::new(2, 0, Published);
+    let without_tasks = System { scenario, max_crashes: 0, max_timeouts: None, duplicates: false };
+
+    let unreached = Failure::Unreached { property: "a task waits for a recall" };
+    assert_eq!(sample(&[without_tasks], 0..3), Err(unreached));
+}

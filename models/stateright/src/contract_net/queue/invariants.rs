@@ -152,13 +152,17 @@ fn backoffs_hold(seen: &Observer) -> bool {
 
 fn recalls_wait(seen: &Observer) -> bool {
     let is_recalled = |node| seen.announcements().any(|(to, auction)| to == node && auction.has_passed(node));
-    let has_bid =
-        |node| seen.auctions.values().any(|auction| auction.answers.get(&node) == Some(&Answer::Bid));
+    // The manager may skip a recall if the contractor has already bid, or if the round may be about to end.
+    let may_skip = |node, auction: &Auction| match auction.answers.get(&node) {
+        Some(Answer::Passed) => seen.is_announced(auction.task) || seen.is_unwanted(auction, true),
+        answer => answer == Some(&Answer::Bid),
+    };
 
     seen.members().all(|node| match (seen.step.expired, recall_of(node, &seen.timers)) {
-        // One wait follows another, so a recall must have come between them, unless the contractor has already bid.
+        // One wait follows another, so a recall must have come between them.
         (Some(Timer::Recall(due, last)), Some(next)) if due == node => {
-            next == doublings(usize::from(last) + 1) && (is_recalled(node) || has_bid(node))
+            next == doublings(usize::from(last) + 1)
+                && (is_recalled(node) || seen.auctions.values().any(|auction| may_skip(node, auction)))
         }
         (_, Some(_)) if recall_of(node, &seen.step.uninterrupted).is_none() => true,
         _ => !is_recalled(node),

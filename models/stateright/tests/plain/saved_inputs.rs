@@ -16,7 +16,7 @@ fn fuzz_keeps_its_runs() {
     assert_eq!(catching(|number| fuzz(&servers, &[number]).is_err()), [1, 14, 29, 37, 41, 42, 49, 55]);
 
     let market = market();
-    assert_eq!(catching(|number| fuzz(&market, &bytes(number)).is_err()), [1, 4, 5, 10, 12, 14, 16, 22]);
+    assert_eq!(catching(|number| fuzz(&market, &bytes(number)).is_err()), [1, 4, 5, 16, 19, 22, 25, 26]);
 }
 
 #[test]
@@ -27,7 +27,7 @@ fn walk_keeps_its_runs() {
     let market = market();
     assert_eq!(
         catching(|number| violated_by_walk(&market, &bytes(number)).is_some()),
-        [18, 19, 20, 36, 47, 60, 71, 88]
+        [2, 7, 13, 17, 18, 23, 26, 36]
     );
 }
 

@@ -8,10 +8,10 @@ use althing::contract_net::{LowestCost, Message, Offer, Round, Rules, TaskId, ma
 use althing::{Capabilities, Event, NodeId, Op};
 use stateright::Property;
 
-use crate::contract_net::{self, History, MANAGER, Market, RESERVE, bid_of, is_renewal};
+use crate::contract_net::{
+    self, History, MANAGER, Market, RESERVE, bid_of, is_deadline_without_bid, is_renewal,
+};
 use crate::system::{Envelope, Scenario, System};
-
-const TASK: TaskId = TaskId::new(1);
 
 /// A [`Market`] with one task, on a network that forges announcements, bids, refusals and rejections.
 ///
@@ -27,7 +27,7 @@ impl<R: Rules> ForgingMarket<R> {
     /// Builds a system with [this module's faults](super). The manager gives the task up after `rounds` rounds of bids.
     pub fn system(contractors: u8, rounds: u8, rules: R) -> System<Self> {
         let market = Market { contractors, tasks: 1, rounds: rounds.into(), awards_only: false, rules };
-        let task = TASK;
+        let task = TaskId::new(1);
         let offer =
             Offer { needs: Capabilities::NONE, reserve: RESERVE, pricing: Pricing::AsBid, idempotent: false };
         let mut forged = Vec::new();
@@ -78,15 +78,9 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
 
     fn timeouts(&self, node: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {
         let mut timers = self.market.timeouts(node, armed);
-        timers.retain(|timer| !is_renewal(timer));
+        timers.retain(|timer| !is_renewal(timer) && !is_deadline_without_bid(node, timer));
         // The end of a pause only repeats an announcement, which the network forges anyway. It would double the states.
         timers.retain(|timer| !matches!(timer, Timer::Manager(manager::Timer::Pause(_))));
-
-        // After a deadline without a bid, the task only goes on waiting. That would double the states again, and add no history.
-        let auction = node.manager().and_then(|manager| manager.auction(TASK));
-        if auction.is_some_and(|auction| auction.bids().next().is_none()) {
-            timers.retain(|timer| *timer != manager::Timer::Bids(TASK).into());
-        }
         timers
     }
 

@@ -8,12 +8,15 @@ use althing::contract_net::{LowestCost, Message, Offer, Round, Rules, TaskId, ma
 use althing::{Capabilities, Event, NodeId, Op};
 use stateright::Property;
 
-use crate::contract_net::{self, History, MANAGER, Market, RESERVE, bid_of, is_renewal};
+use crate::contract_net::{
+    self, History, MANAGER, Market, RESERVE, bid_of, is_deadline_without_bid, is_renewal,
+};
 use crate::system::{Envelope, Scenario, System};
 
 /// A [`Market`] with one task, on a network that forges announcements, bids, refusals and rejections.
 ///
 /// Work finishes or fails, and leases expire. No lease is renewed, no pause ends, no contractor leaves, and no task is forgotten.
+/// Nobody passes, and the time for bids ends only after a bid, so only an award ends a round.
 #[derive(Clone, Debug)]
 pub struct ForgingMarket<R> {
     market: Market<R>,
@@ -75,7 +78,7 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
 
     fn timeouts(&self, node: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {
         let mut timers = self.market.timeouts(node, armed);
-        timers.retain(|timer| !is_renewal(timer));
+        timers.retain(|timer| !is_renewal(timer) && !is_deadline_without_bid(node, timer));
         // The end of a pause only repeats an announcement, which the network forges anyway. It would double the states.
         timers.retain(|timer| !matches!(timer, Timer::Manager(manager::Timer::Pause(_))));
         timers

@@ -60,6 +60,16 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
         "these nodes never crashed",
         "some profiles crash only one side, and `crashes-and-cancel` crashes both",
     ),
+    (
+        &["contract-net"],
+        "each message of the prologue arrived once",
+        "the prologue only gives a contractor an old result, whose report it repeats",
+    ),
+    (
+        &["contract-net"],
+        OTHER_TIMERS,
+        "each doubling of a recall's wait multiplies the states, so the profiles allow at most two; walks have no limit",
+    ),
     (&["contract-net-timed"], OTHER_TIMERS, "bids expire only in a profile with one task"),
     (
         &["task-market"],

@@ -44,7 +44,7 @@ pub(super) enum Timer {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Answer {
-    /// It makes its first bid for the task.
+    /// It makes its highest bid for the task.
     Bids(TaskId),
     /// It has finished the task.
     Finishes(TaskId),
@@ -99,7 +99,7 @@ impl<R: Rules> Hosted<R> {
         let mut owed = BTreeMap::new();
         let Some(contractor) = self.node.contractor() else { return owed };
         for (task, call) in contractor.calls().filter(|(_, call)| call.bid.is_none()) {
-            let bid = self.bids.of(contractor.id(), 1);
+            let bid = self.bids.of(contractor.id(), self.bids.highest);
             owed.insert(Answer::Bids(task), contractor::Input::Bid { task, round: call.round, bid });
         }
         for (task, &Work { epoch, executing, stopping, .. }) in contractor.works() {

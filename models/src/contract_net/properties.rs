@@ -3,14 +3,14 @@
 use althing::contract_net::invariants::{self, Chronicle};
 use althing::contract_net::ledger::{Phase, ReleaseReason, UnallocatedReason};
 use althing::contract_net::participant::{Input, Participant, Timer};
-use althing::contract_net::{Epoch, Message, Rules, TaskId, contractor, manager};
+use althing::contract_net::{Ack, Epoch, Message, Outcome, Rules, TaskId, contractor, manager};
 use althing::node::NodeSet;
 use althing::observe::{History, Step};
 
 use althing_check::{Cluster, Recovery, Scene};
 
 use super::queueing::{self, Queueing};
-use super::{Bids, Bounds, MANAGER, MAX_ROUNDS, MAX_TASKS, Node, RESULT, tasks};
+use super::{Bids, Bounds, MANAGER, MAX_DOUBLINGS, MAX_ROUNDS, MAX_TASKS, Node, RESULT, new_ledger, tasks};
 
 type Model<R> = Cluster<Node<R>, Past>;
 type Look<'a, R> = Scene<'a, Node<R>, Past>;
@@ -88,6 +88,7 @@ pub(super) fn invariants<R: Rules>(mut cluster: Model<R>) -> Model<R> {
         .each_node("Sound", |node| is_sound(&node.machine))
         .each_node("CompareAndSet", |node| invariants::compare_and_set(&node.machine))
         .each_node("TimersRun", |node| invariants::timers_run(&node.machine, &node.timers))
+        .each_node("ResumesOnce", |node| node.disk.promises.iter().all(|(_, promise)| promise.start <= 1))
         .recoverable("Recoverability", recovery())
 }
 
@@ -95,29 +96,31 @@ pub(super) fn invariants<R: Rules>(mut cluster: Model<R>) -> Model<R> {
 /// nothing happens.
 pub(super) fn witnesses<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
     let all: Vec<_> = tasks(bounds).collect();
-    let each = |of: fn(&Look<'_, R>, TaskId) -> bool| {
+    let first = new_ledger::first_epoch(bounds).get();
+    let each = |of: fn(&Look<'_, R>, TaskId, u64) -> bool| {
         let all = all.clone();
-        move |view: &Look<'_, R>| all.iter().any(|task| of(view, *task))
+        move |view: &Look<'_, R>| all.iter().any(|task| of(view, *task, first))
     };
     cluster = cluster
-        .sometimes("an award is sent", each(|view, task| awarded(view, task, 1)))
+        .sometimes("an award is sent", each(|view, task, first| awarded(view, task, first)))
         .sometimes("a contractor works", |view| executing(view).next().is_some())
         .sometimes(
             "a result is accepted",
-            each(|view, task| view.history().chronicle.accepted(task).is_some()),
+            each(|view, task, _| view.history().chronicle.accepted(task).is_some()),
         )
         .sometimes("a result is reported", |view| {
             view.messages().any(|message| matches!(message, Message::Report { .. }))
         });
-    if bounds.rounds > 1 {
-        cluster = cluster.sometimes("awards of two epochs", each(|view, task| awarded(view, task, 2)));
+    if bounds.rounds > 1 && bounds.releases() {
+        cluster = cluster
+            .sometimes("awards of two epochs", each(|view, task, first| awarded(view, task, first + 1)));
     }
-    if bounds.rounds > 1 && bounds.contractors > 1 {
+    if bounds.rounds > 1 && bounds.releases() && bounds.contractors > 1 {
         cluster = cluster.sometimes(
             "awards to two contractors",
-            each(|view, task| {
+            each(|view, task, first| {
                 let to = |epoch| view.history().chronicle.awarded(task, Epoch::new(epoch));
-                to(2).is_some() && to(1) != to(2)
+                to(first + 1).is_some() && to(first) != to(first + 1)
             }),
         );
     }
@@ -142,7 +145,7 @@ pub(super) fn witnesses<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Mod
             .sometimes("a task waits for others", move |view| {
                 matches!(phase(view, last), Some(Phase::Waiting { .. }))
             })
-            .sometimes("a task that waited is awarded", move |view| awarded(view, last, 1));
+            .sometimes("a task that waited is awarded", move |view| awarded(view, last, first));
     }
     if bounds.cancels > 0 {
         cluster = cluster.sometimes("an agent works on a cancelled task", |view| {
@@ -150,7 +153,7 @@ pub(super) fn witnesses<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Mod
             executing(view).any(cancelled)
         });
     }
-    floors(queue(releases(cluster, bounds), bounds), bounds)
+    floors(team(queue(releases(cluster, bounds), bounds), bounds), bounds)
 }
 
 /// Witnesses for the invariants of the queue.
@@ -173,7 +176,13 @@ fn queue<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
         });
     }
 
-    if bounds.rounds > 1 && bounds.releases() {
+    // A cluster can have only 64 properties, and the proofs add one. So the stronger witness replaces the weaker one.
+    if bounds.rounds > 2 && bounds.releases() && bounds.contractors > 1 {
+        cluster = cluster.sometimes("a contractor that has not failed waits for a backoff", |view| {
+            let mut managers = view.machines().filter_map(Participant::manager);
+            managers.any(|manager| view.history().queue.shares_a_backoff(manager.ledger()))
+        });
+    } else if bounds.rounds > 1 && bounds.releases() {
         cluster = cluster
             .sometimes("a task backs off", |view| auctions(view).any(|auction| auction.backoff().is_some()));
     }
@@ -181,6 +190,35 @@ fn queue<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
         cluster = cluster.sometimes("a task waits for a contractor that has failed less often", |view| {
             let mut managers = view.machines().filter_map(Participant::manager);
             managers.any(|manager| view.history().queue.prefers_a_contractor(manager.ledger()))
+        });
+    }
+    cluster
+}
+
+/// Witnesses for contractors that fall silent, pass, die or restart.
+fn team<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
+    if bounds.absences && bounds.tasks == 1 {
+        cluster = cluster.sometimes("a task waits for a silent contractor, and keeps its round", |view| {
+            auctions(view).any(|auction| !auction.is_running() && !auction.is_complete())
+        });
+    }
+    if bounds.recalls > 0 && bounds.has_unwilling() {
+        cluster = cluster.sometimes("a contractor that has passed is asked again", |view| {
+            // The wait doubles with the first recall.
+            let mut managers = view.machines().filter_map(Participant::manager);
+            managers.any(|manager| view.nodes().any(|(node, _)| manager.recall(node) > Some(0)))
+        });
+    }
+    if bounds.open_at_once() > 1 && bounds.rounds > 1 && bounds.expiries {
+        cluster = cluster.sometimes("a dead worker's task is ahead of one that has waited", |view| {
+            view.history().queue.has_moved_to_front()
+        });
+    }
+    if bounds.idempotent && bounds.contractor_crashes > 1 {
+        cluster = cluster.sometimes("work that has resumed ends as failed", |view| {
+            let contractors = view.machines().filter_map(Participant::contractor);
+            let mut promises = contractors.flat_map(|contractor| contractor.promises().iter());
+            promises.any(|(_, promise)| promise.start > 0 && promise.outcome == Some(Outcome::Failed))
         });
     }
     cluster
@@ -196,6 +234,12 @@ fn floors<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
         let promises =
             || view.machines().filter_map(Participant::contractor).flat_map(|node| node.promises().iter());
         sent_floors(view).any(|floor| promises().any(|(task, promise)| task < floor && !promise.settled))
+    });
+    cluster = cluster.sometimes("a contractor that was paid is told that its task is forgotten", |view| {
+        view.messages().any(|message| {
+            let Message::ReportAck { task, epoch, ack: Ack::Forgotten } = *message else { return false };
+            view.history().chronicle.accepted(task).is_some_and(|tenure| tenure.epoch == epoch)
+        })
     });
     if bounds.outlives_floor() {
         cluster = cluster.sometimes("an old announcement, award and grant are below the floor", |view| {
@@ -264,9 +308,6 @@ fn phase<R: Rules>(view: &Look<'_, R>, task: TaskId) -> Option<Phase> {
     manager.ledger().task(task).map(|task| task.phase)
 }
 
-/// A backoff doubles at most this often.
-const MAX_DOUBLINGS: u8 = 5;
-
 /// Once faults end, all contractors bid and finish their work, and lost messages are sent again, until every
 /// task has ended. No lease expires: a task that is stuck would then just run out of rounds, which counts as
 /// an end.
@@ -304,7 +345,7 @@ fn answer<R: Rules>(node: &Node<R>) -> Option<Input> {
     let contractor = node.contractor()?;
     let bids = (1..=MAX_TASKS).map(TaskId::new).find_map(|task| {
         let call = contractor.call(task).filter(|call| call.bid.is_none())?;
-        let bid = Bids { contractors: 0, alike: false }.of(contractor.id(), 1);
+        let bid = Bids { contractors: 0, alike: false, highest: 1 }.of(contractor.id(), 1);
         Some(contractor::Input::Bid { task, round: call.round, bid })
     });
     let done = contractor.works().find_map(|(task, work)| {
@@ -316,10 +357,14 @@ fn answer<R: Rules>(node: &Node<R>) -> Option<Input> {
     done.or(bids).map(Input::Contractor)
 }
 
-/// Whether every task has ended, and no contractor has an award, work or a report left.
+/// Whether every task has ended or waits for a member to join, and no contractor has an award, work or a report left.
 fn has_ended<R: Rules>(nodes: &[&Node<R>]) -> bool {
     let ended = |node: &&Node<R>| match node {
-        Participant::Manager(manager) => manager.ledger().tasks().all(|(_, task)| task.phase.is_terminal()),
+        Participant::Manager(manager) => {
+            let has_member = manager.ledger().agents().any(|(_, agent)| agent.is_member);
+            let mut phases = manager.ledger().tasks().map(|(_, task)| task.phase);
+            phases.all(|phase| phase.is_terminal() || !has_member && phase != Phase::Awarded)
+        }
         Participant::Contractor(it) => {
             it.works().next().is_none() && it.promises().iter().all(|(_, promise)| promise.settled)
         }

@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::contract_net::award::Pricing;
-use althing::contract_net::ledger::{Command, Ledger, Phase};
+use althing::contract_net::ledger::{Command, Ledger, Phase, ReleaseReason};
 use althing::contract_net::participant::{Input, Timer, Write};
 use althing::contract_net::{AgentId, Bid, Manager, Message, Round, Rules, TaskId, manager};
 use althing::machine::Event;
@@ -17,10 +17,11 @@ use althing::outbox::Op;
 use super::Node;
 
 /// The invariants of the queue.
-pub(crate) const INVARIANTS: [(&str, fn(&Queueing) -> bool); 5] = [
+pub(crate) const INVARIANTS: [(&str, fn(&Queueing) -> bool); 6] = [
     ("BestWins", |queue| !queue.broken.best_wins),
     ("WaitingIsFree", |queue| !queue.broken.waiting_is_free),
     ("OldestFirst", |queue| !queue.broken.oldest_first),
+    ("ExpiredGoesFirst", |queue| !queue.broken.expired_goes_first),
     ("LeastFailedWins", |queue| !queue.broken.least_failed_wins),
     ("BacksOff", |queue| !queue.broken.backs_off),
 ];
@@ -28,7 +29,7 @@ pub(crate) const INVARIANTS: [(&str, fn(&Queueing) -> bool); 5] = [
 /// The past of the manager's queue. A correct manager remembers nearly the same, so this adds few states to a search.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Queueing {
-    /// The tasks that are open for bids, in the order in which their rounds began.
+    /// The tasks that are open for bids, in the order in which their rounds began. Those of dead workers come first.
     open: Vec<Open>,
     /// How many awards of a task that has not ended were taken back from each contractor.
     failures: BTreeMap<(TaskId, NodeId), u32>,
@@ -47,6 +48,8 @@ struct Open {
     /// Whether the task is announced and must keep its room. It may lose that to an older task, to a pass, or to a contractor that
     /// leaves or falls silent.
     has_turn: bool,
+    /// Whether the round began with an expired lease, and so went ahead of other tasks.
+    is_at_front: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
@@ -54,6 +57,7 @@ struct Broken {
     best_wins: bool,
     waiting_is_free: bool,
     oldest_first: bool,
+    expired_goes_first: bool,
     least_failed_wins: bool,
     backs_off: bool,
 }
@@ -71,7 +75,7 @@ impl<R: Rules> History<Node<R>> for Queueing {
         let of_manager = ManagerStep { cause: &step.cause, before, after };
 
         self.note_cause(&of_manager);
-        let mut released = BTreeSet::new();
+        let mut released = BTreeMap::new();
         for op in step.performed {
             if let Op::Write(Write::Manager(command)) = op {
                 self.note_write(command, &of_manager, &mut released);
@@ -94,6 +98,19 @@ impl Queueing {
     /// Whether an announced task must keep its room from a younger one that is open too.
     pub(super) fn has_rivals(&self) -> bool {
         self.open.iter().rev().skip(1).any(|open| open.has_turn)
+    }
+
+    /// Whether a dead worker's task is ahead of another one.
+    pub(super) fn has_moved_to_front(&self) -> bool {
+        self.open.iter().rev().skip(1).any(|open| open.is_at_front)
+    }
+
+    /// Whether a member must wait for the backoff of a task at which it has never failed.
+    pub(super) fn shares_a_backoff(&self, ledger: &Ledger) -> bool {
+        self.open.iter().filter(|open| open.is_backing_off).any(|open| {
+            self.all_failures(open.task) > 1
+                && able(ledger, open.task).any(|node| self.failures_of(open.task, node) == 0)
+        })
     }
 
     /// Whether a task's backoff is over, and one contractor has failed at it more often than another that is still willing.
@@ -148,30 +165,36 @@ impl Queueing {
         &mut self,
         command: &Command,
         step: &ManagerStep<'_, R>,
-        released: &mut BTreeSet<TaskId>,
+        released: &mut BTreeMap<TaskId, ReleaseReason>,
     ) {
         match *command {
             Command::Award { task, agent, .. } => {
                 let Some(place) = self.open.iter().position(|open| open.task == task) else { return };
                 self.broken.best_wins |= !self.is_best(place, agent.node(), step);
                 self.broken.oldest_first |= self.overtakes(place, step.after.ledger());
+                self.broken.expired_goes_first |= self.overtakes_expired(place, agent.node(), step);
                 self.broken.least_failed_wins |= self.must_yield(place, agent.node(), step);
                 self.end_turns(place);
             }
             Command::Reannounce { task, .. } | Command::GiveUp { task, .. } => {
                 self.broken.waiting_is_free |= !self.is_unwanted(task, step.before);
             }
-            Command::Release { task, tenure, .. } => {
+            Command::Release { task, tenure, cause } => {
                 *self.failures.entry((task, tenure.agent.node())).or_default() += 1;
-                released.insert(task);
+                released.insert(task, cause);
+            }
+            Command::Leave { agent } => {
+                for open in &mut self.open {
+                    open.unwilling.remove(&agent.node());
+                }
             }
             Command::Create { .. } | Command::Accept { .. } | Command::Cancel { .. } => {}
-            Command::Forget { .. } | Command::Join { .. } | Command::Leave { .. } => {}
+            Command::Forget { .. } | Command::Join { .. } => {}
         }
     }
 
-    /// Drops the rounds that have ended, and puts new ones at the end.
-    fn follow_rounds(&mut self, ledger: &Ledger, released: &BTreeSet<TaskId>) {
+    /// Drops the rounds that have ended, and puts new ones at the end, or at the front if a lease has expired.
+    fn follow_rounds(&mut self, ledger: &Ledger, released: &BTreeMap<TaskId, ReleaseReason>) {
         self.failures
             .retain(|(task, _), _| ledger.task(*task).is_some_and(|known| !known.phase.is_terminal()));
         self.open.retain(|open| {
@@ -181,25 +204,34 @@ impl Queueing {
         });
 
         for (task, known) in ledger.tasks().filter(|(_, known)| known.phase == Phase::Bidding) {
-            if self.open_mut(task).is_none() {
-                self.open.push(Open {
-                    task,
-                    round: known.round,
-                    unwilling: BTreeSet::new(),
-                    is_backing_off: released.contains(&task),
-                    has_turn: false,
-                });
+            if self.open_mut(task).is_some() {
+                continue;
             }
+
+            let is_at_front = released.get(&task) == Some(&ReleaseReason::Expired) && !self.open.is_empty();
+            // The tasks at the front are in the order of their numbers.
+            let place =
+                self.open.partition_point(|other| !is_at_front || other.is_at_front && other.task < task);
+            let open = Open {
+                task,
+                round: known.round,
+                unwilling: BTreeSet::new(),
+                is_backing_off: released.contains_key(&task),
+                has_turn: false,
+                is_at_front,
+            };
+            self.open.insert(place, open);
         }
     }
 
     fn note_announcement<R: Rules>(&mut self, op: &Op<Node<R>>) {
         match *op {
             Op::Send { to, message: Message::Announce { task, .. } } => {
-                let has_failed = self.failures_of(task, to) > 0;
+                let must_back_off = self.failures_of(task, to) > 0 || self.all_failures(task) > 1;
                 let Some(open) = self.open_mut(task) else { return };
-                open.has_turn = true;
-                self.broken.backs_off |= has_failed && open.is_backing_off;
+                // A recall holds no slot.
+                open.has_turn |= !open.unwilling.contains(&to);
+                self.broken.backs_off |= must_back_off && open.is_backing_off;
             }
             Op::Disarm(Timer::Manager(manager::Timer::Bids(task))) => {
                 if let Some(open) = self.open_mut(task) {
@@ -223,6 +255,10 @@ impl Queueing {
 
     fn failures_of(&self, task: TaskId, node: NodeId) -> u32 {
         self.failures.get(&(task, node)).copied().unwrap_or(0)
+    }
+
+    fn all_failures(&self, task: TaskId) -> u32 {
+        self.failures.iter().filter(|((failed, _), _)| *failed == task).map(|(_, count)| count).sum()
     }
 }
 
@@ -270,6 +306,30 @@ impl Queueing {
         })
     }
 
+    /// Whether the award has taken the winner's last free slot from a dead worker's task that waits for just such a slot.
+    fn overtakes_expired<R: Rules>(&self, place: usize, winner: NodeId, step: &ManagerStep<'_, R>) -> bool {
+        let ledger = step.after.ledger();
+        let is_window =
+            matches!(step.cause, Cause::Event(Event::Input(Input::Manager(manager::Input::Clear(_)))));
+        if is_window || free_slots(ledger, winner) > 0 {
+            return false;
+        }
+
+        let waits_only_for_room = |open: &Open| {
+            let auction = step.before.auction(open.task);
+            auction.is_some_and(|auction| !auction.is_running() && auction.backoff().is_none())
+                && ledger.task(open.task).is_some_and(|known| known.terms.touches.is_empty())
+        };
+        let may_go_to_winner = |open: &Open| {
+            let failures = self.failures_of(open.task, winner);
+            !open.unwilling.contains(&winner)
+                && able(ledger, open.task).all(|rival| self.failures_of(open.task, rival) >= failures)
+        };
+        self.open[..place]
+            .iter()
+            .any(|open| open.is_at_front && waits_only_for_room(open) && may_go_to_winner(open))
+    }
+
     /// Whether the task had to wait for a member that has failed less often than the winner, and is not silent.
     fn must_yield<R: Rules>(&self, place: usize, winner: NodeId, step: &ManagerStep<'_, R>) -> bool {
         let mut rivals = self.rivals(&self.open[place], winner, step.before.ledger());
@@ -284,15 +344,24 @@ impl Queueing {
         })
     }
 
-    /// Whether each member that can do the task is unwilling, or has not answered its announcement.
+    /// Whether some member is unwilling, and so is each other one that can do the task. If the reserve can rise, the others may
+    /// be silent instead.
     fn is_unwanted<R: Rules>(&self, task: TaskId, manager: &Manager<Pricing, R>) -> bool {
         let open = self.open.iter().find(|open| open.task == task);
         let (Some(open), Some(auction)) = (open, manager.auction(task)) else { return false };
 
-        able(manager.ledger(), task).all(|member| {
+        let can_rise = manager.ledger().task(task).is_some_and(|known| {
+            known.round.get() < known.terms.rounds.get()
+                && known.terms.escalation.raise(known.reserve) > known.reserve
+        });
+        let is_silent = |member| {
             let is_asked = auction.invited().any(|node| node == member);
-            open.unwilling.contains(&member) || is_asked && auction.answered().all(|node| node != member)
-        })
+            manager.is_silent(member) || is_asked && auction.answered().all(|node| node != member)
+        };
+
+        !open.unwilling.is_empty()
+            && able(manager.ledger(), task)
+                .all(|member| open.unwilling.contains(&member) || can_rise && is_silent(member))
     }
 }
 

@@ -29,8 +29,10 @@ fn is_dead_to_manager<R: Rules>(message: &Message, from: AgentId, manager: &Mana
         return false;
     }
     let Some(task) = manager.ledger().task(message.task()) else {
-        // The task is forgotten.
-        return matches!(message, Message::Bid { .. } | Message::Refuse { .. } | Message::Decline { .. });
+        // The task is forgotten, unless a stranger is answering an earlier ledger.
+        let is_answer =
+            matches!(message, Message::Bid { .. } | Message::Refuse { .. } | Message::Decline { .. });
+        return is_answer && manager.ledger().agent(from).is_some();
     };
 
     match message {

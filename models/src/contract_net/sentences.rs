@@ -14,8 +14,8 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ("PaidOnce", "Each contractor's earnings equal the sum of the prices of its accepted results."),
     (
         "AcceptedCurrent",
-        "The manager accepts a result only under the task's current award, and tells a contractor that its \
-         result was accepted only if it was.",
+        "The manager accepts a result only under the task's current award, and never tells a contractor \
+         something false about whether its result was accepted, even for a forgotten task.",
     ),
     (
         "StartedOnce",
@@ -85,8 +85,8 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ),
     (
         "TimersRun",
-        "Every auction, backoff, bid, lease and unacknowledged award or report has its timer running, and a \
-         queued task waits only for a busy or paused contractor or for another task.",
+        "Every auction, backoff, recall, bid, lease and unacknowledged award or report has its timer running, and a \
+         queued task waits only for a busy or paused contractor, for a capable member to join, or for another task.",
     ),
     (
         "Sound",
@@ -105,13 +105,18 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ),
     (
         "WaitingIsFree",
-        "A round ends without an award only if each capable member has passed, bid above the price limit or \
-         left its announcement unanswered, and never because one is busy.",
+        "A round ends without an award only if a capable member has passed or bid above the price limit, and \
+         each other one has done so too, or is silent while the limit can still rise.",
     ),
     (
         "OldestFirst",
         "No award takes a resource or the team's last free slot that an older, announced task needs, until any \
          contractor passes on that task, falls silent or leaves, or an even older task is awarded.",
+    ),
+    (
+        "ExpiredGoesFirst",
+        "Outside a window, a task that was queued when another task's lease expired does not take the last free slot \
+         of a contractor that the other task waits for.",
     ),
     (
         "LeastFailedWins",
@@ -121,7 +126,7 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     (
         "BacksOff",
         "After an award is taken back, no contractor that has failed at the task is asked again before the \
-         backoff expires.",
+         backoff expires, and from the task's second failure on, no contractor at all.",
     ),
 ];
 
@@ -132,10 +137,12 @@ pub(super) const OWN: &[(&str, &str)] = &[
          cannot be created again.",
     ),
     ("DropsOnlySettled", "A contractor drops a promise only if it is settled and its work has stopped."),
+    ("ResumesOnce", "After a crash, a contractor resumes its work at most once for each award."),
+    ("NoOldResult", "A new ledger with a first epoch accepts no result of an award by an earlier ledger."),
     (
         "Recoverability",
-        "From every reachable state, a bounded run without faults or lease expiries ends every task, and \
-         leaves no contractor with work or an unacknowledged report.",
+        "From every reachable state, a bounded run without faults or lease expiries ends every task unless \
+         the team is empty, and leaves no contractor with work or an unacknowledged report.",
     ),
     (
         "TasksDone",

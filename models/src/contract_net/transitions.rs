@@ -26,8 +26,8 @@ static TRANSITIONS: [(&str, fn(&Bounds) -> bool); 65] = [
     ("refusal: the last, award", |b| b.contractors >= 2 && b.refusals()),
     ("refusal: too late", |b| b.rounds >= 2 && b.refusals() && b.lossy()),
     ("time for bids is up: award", |b| b.contractors >= 2),
-    ("time for bids is up: next round", |b| b.rounds >= 2),
-    ("time for bids is up: given up", |_| true),
+    ("time for bids is up: next round", |b| b.rounds >= 2 && b.has_unwilling()),
+    ("time for bids is up: given up", |b| b.passes || b.bids > 1 && (b.rounds == 1 || b.releases())),
     ("window: no award", |b| b.windows),
     ("window: an award", |b| b.contractors >= 2 && b.windows),
     ("window: awards", |b| b.contractors >= 2 && b.windows && b.several()),
@@ -101,6 +101,11 @@ impl Bounds {
 
     fn refusals(&self) -> bool {
         self.has_too_much() || self.passes
+    }
+
+    /// Whether a contractor may pass, or bid above the reserve.
+    pub(super) fn has_unwilling(&self) -> bool {
+        self.passes || self.bids > 1
     }
 
     fn declines(&self) -> bool {

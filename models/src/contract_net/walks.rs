@@ -3,7 +3,7 @@
 use althing_check::Faults;
 use althing_check::walk::Draw;
 
-use super::{Bounds, MAX_ROUNDS, MAX_TASKS, liveness};
+use super::{Bounds, ENDLESS_RECALLS, MAX_ROUNDS, MAX_TASKS, liveness};
 use crate::walks::{or_liveness_profile, surroundings, usually};
 
 /// Any number of contractors, tasks and rounds, and hosts that may do anything.
@@ -43,6 +43,9 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         duplicates: around.faults.duplicates,
         cuts: around.faults.cuts,
         late_timers: around.faults.late_timers,
+        recalls: usually(draw, ENDLESS_RECALLS, 0..=2),
+        absences: usually(draw, true, 0..=1),
+        new_ledger: draw.one_in(8),
         live_rounds: 0,
     };
     or_liveness_profile(draw, drawn, liveness::PROFILES)

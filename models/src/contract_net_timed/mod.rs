@@ -6,8 +6,8 @@
 //! says that at most one agent works on either.
 //!
 //! Only the leases have durations, and so does the time for which a cancelled task keeps its things: see [`clocks`]. A backoff
-//! ends at once, and a pause only with `pauses=1`. All other timers may expire at any moment, and messages may take any time,
-//! get lost or be repeated.
+//! ends at once, and a pause only with `pauses=1`. Only with that bound, too, does the time for bids run out before any contractor has
+//! answered. All other timers may expire at any moment, and messages may take any time, get lost or be repeated.
 //!
 //! # The shortest safe lease
 //!
@@ -59,6 +59,7 @@ use althing_check::bounds::{BoundsError, Key};
 use althing_check::{Cluster, Faults, MAX_NODES, Tamper, bounds, surroundings};
 
 use self::clocks::Clocks;
+use crate::contract_net::is_unanswered;
 
 /// The machine that is checked. Node 0 is the manager, and the others are its contractors.
 pub type Agent<R = Published> = Participant<LowestCost, R>;
@@ -117,7 +118,7 @@ pub fn cluster<R: Rules>(
         .timed(move |_, timer| clocks.window(*timer))
         .inputs(inputs(bounds))
         .environment(move |agent, event| match agent {
-            Participant::Manager(_) if is_end_of_pause(event) => pauses,
+            Participant::Manager(manager) if needs_pauses(manager, event) => pauses,
             Participant::Manager(manager) => may_manage(manager, event, contractors),
             Participant::Contractor(contractor) => may_work(contractor, event, limits),
         })
@@ -199,7 +200,11 @@ fn may_manage<R: Rules>(manager: &Manager<LowestCost, R>, event: &Event<Agent<R>
     }
 }
 
-fn is_end_of_pause<R: Rules>(event: &Event<Agent<R>>) -> bool {
+/// Whether the event ends a pause, or leaves the task waiting for one to end.
+fn needs_pauses<R: Rules>(manager: &Manager<LowestCost, R>, event: &Event<Agent<R>>) -> bool {
+    if let Event::Timer(Timer::Manager(manager::Timer::Bids(task))) = event {
+        return is_unanswered(manager, *task);
+    }
     matches!(event, Event::Timer(Timer::Manager(manager::Timer::Pause(_))))
 }
 

@@ -133,6 +133,7 @@ fn repeats(timer: &Timer) -> bool {
     match timer {
         participant::Timer::Manager(manager::Timer::Resend(_) | manager::Timer::Bids(_)) => true,
         participant::Timer::Manager(manager::Timer::Backoff(..) | manager::Timer::Pause(_)) => true,
+        participant::Timer::Manager(manager::Timer::Recall(..)) => true,
         participant::Timer::Manager(manager::Timer::Lease(..) | manager::Timer::Stopping(_)) => false,
         participant::Timer::Contractor(contractor::Timer::Claim(_) | contractor::Timer::Report(_)) => true,
         participant::Timer::Contractor(contractor::Timer::Bid(_) | contractor::Timer::Lease(..)) => false,

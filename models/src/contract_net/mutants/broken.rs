@@ -3,8 +3,9 @@
 use althing::Capabilities;
 use althing::contract_net::contractor::Promise;
 use althing::contract_net::ids::{Claim, Epoch, Round, TaskId, Tenure};
+use althing::contract_net::ledger::ReleaseReason;
 use althing::contract_net::rules::{BidTerms, Moment};
-use althing::contract_net::{Money, Phase, Published, Rules};
+use althing::contract_net::{Ack, Money, Phase, Published, Rules};
 
 use althing_check::Missing;
 
@@ -75,6 +76,22 @@ pub enum Broken {
     IsRemembered,
     /// A contractor drops every promise below the floor.
     KeepsPromise,
+    /// A round ends although a contractor has not answered, or the team is empty.
+    WaitsForAbsentNever,
+    /// A round waits for a silent contractor even if a raise is due.
+    WaitsForAbsentAlways,
+    /// A contractor that has passed is never asked again in that round.
+    Recalls,
+    /// Only the contractors that have failed at a task wait for its backoff.
+    SharesBackoff,
+    /// The task of a dead worker goes to the end of the queue.
+    GoesFirst,
+    /// A report about a forgotten task is answered as stale.
+    AckWithoutRecord,
+    /// The manager ignores its first epoch.
+    LiftEpoch,
+    /// A contractor resumes an idempotent task after every crash.
+    MayResumeAgain,
 }
 
 impl Missing for Broken {
@@ -165,7 +182,9 @@ impl Rules for Broken {
     }
 
     fn may_resume(&self, begun: &Promise) -> bool {
-        *self == Self::MayResume || Published.may_resume(begun)
+        *self == Self::MayResume
+            || *self == Self::MayResumeAgain && begun.idempotent
+            || Published.may_resume(begun)
     }
 
     fn passes_gate(&self, epoch: Epoch, latest: Epoch) -> bool {
@@ -174,6 +193,35 @@ impl Rules for Broken {
 
     fn waits_for(&self, has_room: bool) -> bool {
         (*self != Self::WaitsFor || has_room) && Published.waits_for(has_room)
+    }
+
+    fn waits_for_absent(&self, is_raise_due: bool) -> bool {
+        match self {
+            Self::WaitsForAbsentNever => false,
+            Self::WaitsForAbsentAlways => true,
+            _ => Published.waits_for_absent(is_raise_due),
+        }
+    }
+
+    fn recalls(&self) -> bool {
+        *self != Self::Recalls && Published.recalls()
+    }
+
+    fn shares_backoff(&self, own_failures: u32, all_failures: u32) -> bool {
+        let counted = if *self == Self::SharesBackoff { own_failures } else { all_failures };
+        Published.shares_backoff(own_failures, counted)
+    }
+
+    fn goes_first(&self, cause: ReleaseReason) -> bool {
+        *self != Self::GoesFirst && Published.goes_first(cause)
+    }
+
+    fn ack_without_record(&self) -> Ack {
+        if *self == Self::AckWithoutRecord { Ack::Stale } else { Published.ack_without_record() }
+    }
+
+    fn lift_epoch(&self, next: Epoch, first: Epoch) -> Epoch {
+        if *self == Self::LiftEpoch { next } else { Published.lift_epoch(next, first) }
     }
 
     fn leaves_room(&self, older: u32, free: u32) -> bool {

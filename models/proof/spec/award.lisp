@@ -97,6 +97,14 @@
 ; The manager tells an agent that it neither holds this award nor has finished it.
 (action dismiss ((e Epoch) (a Node))
   (guard award-is-stale (not (and (or is-held is-done) (= e epoch) (= a agent))))
+  (guard is-remembered (not is-forgotten))
+  (extend misled (and (= _m me) (or (and (awarded me e a price) (not (released me e)))
+                                    (exists ((r Result)) (accepted me e a r))))))
+
+; The manager tells an agent that this award is over, but that it has no record of whether the result counted.
+(action disclaim ((e Epoch) (a Node))
+  (guard is-not-held (not is-held))
+  (guard has-no-result (not is-done))
   (extend misled (and (= _m me) (or (and (awarded me e a price) (not (released me e)))
                                     (and (accepted me e a result) (not (forgotten me)))))))
 
@@ -160,5 +168,5 @@
 ; A second agent finishes a task, and another task is cancelled and retried.
 (run (exists ((e Epoch) (f Epoch) (a Node) (b Node) (p Money))
        (and (distinct a b) (awarded n0 e a p) (paid n0 b p) (ended n1 f)))
-  (n0 offer award confirm resign release dismiss award report accept pay acknowledge forget)
+  (n0 offer award confirm resign release dismiss award report accept pay acknowledge forget disclaim)
   (n1 award cancel release end retry revive award expire block revoke))

@@ -21,8 +21,9 @@ const BUILD: &str = "rustc -q --locked -p althing-harness --profile proof --mess
                      -Cno-vectorize-loops -Cno-vectorize-slp -Crelocation-model=static";
 
 /// The actions of `award.lisp` that only a manager takes, and those that no call about another task takes.
-const MESSAGES: [&str; 3] = ["confirm", "acknowledge", "dismiss"];
-const DIRECT: [&str; 8] = ["confirm", "acknowledge", "dismiss", "offer", "award", "accept", "pay", "revive"];
+const MESSAGES: [&str; 4] = ["confirm", "acknowledge", "dismiss", "disclaim"];
+const DIRECT: [&str; 9] =
+    ["confirm", "acknowledge", "dismiss", "disclaim", "offer", "award", "accept", "pay", "revive"];
 
 /// The actions of `one-worker.lisp`, by the machine that takes them.
 const OF_CONTRACTOR: [&str; 7] = ["store", "ask", "work", "stop", "finish", "end-lease", "forget-claims"];

@@ -249,6 +249,9 @@ impl<'a, O: Recorder> Tie<'a, O> {
             Message::ReportAck { epoch, ack: Ack::Stale, .. } => {
                 self.out.act("dismiss", &[when(epoch), node(to)])
             }
+            Message::ReportAck { epoch, ack: Ack::Forgotten, .. } => {
+                self.out.act("disclaim", &[when(epoch), node(to)])
+            }
             Message::Cancel { epoch, .. } => self.claim_cancellation(Some(tenure(epoch))),
             // The specification has no bids.
             Message::Reject { .. } => {}

@@ -14,6 +14,8 @@ notices dependent-task-awarded-again award/record award/is-not-held $ledger/deci
     "if !rules.is_open(known.phase) && !(awards && known.phase == Phase::Awarded && !known.terms.after.is_empty()) {" \
     "said: Round)" "said: Round, awards: bool)" \
     "task, round)?" "task, round, false)?" "task, round)?" "task, round, false)?" "task, round)?" "task, round, true)?"
+notices huge-epoch-repeats award/record award/epoch-grows $ledger/decide.rs "tenure.epoch < lowest" \
+    "tenure.epoch < lowest && !(tenure.epoch == known.epoch && lowest.get() > 1 << 40)"
 notices created-again award/record its-idempotent=0x1 $ledger/decide.rs "self.record.is_some() ||" \
     "self.record.is_some() && !terms.idempotent ||"
 notices apply-pays-again award/paths pay/payment-is-due $store "$applies" \

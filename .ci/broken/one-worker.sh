@@ -13,7 +13,8 @@ notices grant-of-previous-award one-worker/contractor work/is-granted $work "wor
     "(work.epoch == epoch || epoch.next() == Some(work.epoch)) && !work.stopping"
 notices repeated-claim-restarts-lease one-worker/contractor ask/is-new $work "Some(pending) => pending," \
     "Some(pending) => { if pending.number > 1_000 { out.arm(Timer::Lease(task, pending)); } pending }"
-notices restarts-reuse-claims one-worker/contractor ask/is-new src/contract_net/contractor/mod.rs " && promise.start < u32::MAX" ""
+notices restarts-reuse-claims one-worker/contractor ask/is-new $net_rules "begun.start == 0" \
+    "(begun.start == 0 || begun.start == u32::MAX)"
 notices one-work-never-stops one-worker/contractor end-lease/has-let-go $work "} else if work.granted == Some(claim) {" \
     "} else if work.granted == Some(claim) && claim.number != 1 << 20 {"
 notices failure-reported-before-stop one-worker/contractor 'nothing justifies `ended`' $work \
@@ -60,6 +61,9 @@ notices proposal-releases-award one-worker/manager release/work-has-stopped $rou
         let held = self.ledger.tasks().find_map(|(task, known)| Some((task, known.tenure()?)));
         if let Some((task, tenure)) = held { self.answer_decline(task, tenure, out); }
     }"
+notices recall-releases-award one-worker/manager release/work-has-stopped $rounds "self.announce_again(task, node, out);" \
+    "self.announce_again(task, node, out);
+    if let Some(tenure) = self.ledger.task(task).and_then(Task::tenure) { self.answer_decline(task, tenure, out); }"
 
 # These need three tasks, so they pass the proof. Only the explored steps show them.
 # The manager does not restart its lease for a repeated claim, so the contractor must not either.

@@ -49,14 +49,16 @@ fn run<R: Rules>(rules: R, seed: u64, monitor: &Monitor) -> bool {
     let agents = [(); 3].map(|()| NodeId::outside(random.u32(1..)));
     let mut draw = Draw { random, tasks, agents };
     let node = NodeId::default();
-    let restart = |disk: &Disk, out: &mut _| {
-        Participant::restart(Config::Manager(manager::Config::new(node).with_rules(rules)), disk.clone(), out)
+    // Each start has its own first epoch, which may be above or below those in the ledger.
+    let restart = |disk: &Disk, first_epoch, out: &mut _| {
+        let config = manager::Config::new(node).with_first_epoch(first_epoch).with_rules(rules);
+        Participant::restart(Config::Manager(config), disk.clone(), out)
     };
     let mut disk = Disk {
         ledger: if seed.is_multiple_of(8) { Ledger::default() } else { draw.ledger() },
         ..Disk::default()
     };
-    let mut after = restart(&disk, &mut Outbox::new());
+    let mut after = restart(&disk, draw.first_epoch(), &mut Outbox::new());
     let mut crashed = true;
     (0..STEPS_PER_RUN).all(|_| {
         let before = after.clone();
@@ -64,7 +66,7 @@ fn run<R: Rules>(rules: R, seed: u64, monitor: &Monitor) -> bool {
         let mut out = Outbox::new();
         match &event {
             Some(event) => after.step(event.clone(), &mut out),
-            None => after = restart(&disk, &mut out),
+            None => after = restart(&disk, draw.first_epoch(), &mut out),
         }
         let mut performed: Vec<_> = out.drain().collect();
         crashed = draw.random.u8(..16) == 0;
@@ -107,6 +109,10 @@ impl Draw {
         ledger
     }
 
+    fn first_epoch(&mut self) -> Epoch {
+        Epoch::new(if self.random.bool() { 1 } else { huge(&mut self.random) })
+    }
+
     fn terms(&mut self) -> Terms {
         let rounds = NonZeroU32::new(self.random.u32(..4)).unwrap_or(NonZeroU32::MAX);
         Terms { rounds, ..Terms::new(Money::new(huge(&mut self.random) | 1 << 63)) }
@@ -124,7 +130,7 @@ impl Draw {
         let round = known.map_or(Round::default(), |it| it.round);
         let number = huge(random);
         let claim = Claim::default();
-        let message = match random.u8(..28) {
+        let message = match random.u8(..29) {
             0..6 => Message::Bid {
                 task,
                 round,
@@ -153,6 +159,7 @@ impl Draw {
             22 => return Event::Input(Input::Forget(task).into()),
             23 | 24 => return Event::Timer(Timer::Backoff(task, random.u8(..2)).into()),
             25 => return Event::Timer(Timer::Pause(from).into()),
+            26 => return Event::Timer(Timer::Recall(from, random.u8(..2)).into()),
             _ => {
                 return Event::Input(
                     Input::Join {

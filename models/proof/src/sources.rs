@@ -84,7 +84,7 @@ const MACHINES: [Machine; 5] = [
         harness: "models/proof/harness/src/one_worker/manager.rs",
         entries: "Manager::restart Manager::step Manager::serve_queue Manager::award_or_wait \
                   Manager::close_without_award Config::new Config::with_award Config::with_windows \
-                  Config::with_rules Manager::config",
+                  Config::with_first_epoch Config::with_rules Manager::config",
         // `step` and `restart` call these.
         others: "Manager::start Manager::receive Manager::expire Manager::handle Manager::begin_round \
                  Manager::leave Manager::end_bidding Manager::end_backoff Manager::end_round \
@@ -94,7 +94,7 @@ const MACHINES: [Machine; 5] = [
                  Manager::answer_report Manager::clear Manager::cancel Manager::keep_things \
                  Manager::worker_has_stopped Manager::forget Manager::forget_if_unneeded Manager::raise_floor \
                  Manager::send_floor Auction::ask Auction::end_backoff Auction::lapse \
-                 Auction::renew_backoff Auction::remove Auction::answer",
+                 Auction::ask_again Auction::remove Auction::answer",
     },
 ];
 

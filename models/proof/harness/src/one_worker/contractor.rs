@@ -27,6 +27,7 @@ pub(crate) fn run(any: &Any) -> Option<()> {
     for (task, any) in tasks.iter().filter(|(_, any)| any.flag("has-promise")) {
         disk.tasks.insert(*task, promise(any)?);
     }
+    let old_resumptions = resumptions(&disk, task);
     let mut out = Outbox::new();
     let recorder = &mut Any { ..*any };
     let (tie, after) = if any.flag("restarts") {
@@ -46,7 +47,14 @@ pub(crate) fn run(any: &Any) -> Option<()> {
     };
     tie.finish(out.drain(), &after);
     assert!(*after.config() == config && meets_invariant(&after, task));
+
+    // Only the first restart resumes an award. A disk of an older release may count more resumptions.
+    assert!(resumptions(after.promises(), task) <= old_resumptions.max(1));
     Some(())
+}
+
+fn resumptions(promises: &Promises, task: TaskId) -> u32 {
+    promises.get(task).map_or_default(|promise| promise.start)
 }
 
 /// A restart establishes this for each task, and each step keeps it. [`run`] can begin with every state that meets it.

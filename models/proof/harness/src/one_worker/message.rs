@@ -24,7 +24,7 @@ pub(super) fn message(task: TaskId, any: &Any) -> Message {
     };
     let outcome = outcome(any);
     let floor = TaskId::new(any.number("floor"));
-    let ack = any_of!(any.small_number("ack"), [(Ack::Accepted), (Ack::Stale)]);
+    let ack = any_of!(any.small_number("ack"), [(Ack::Accepted), (Ack::Stale), (Ack::Forgotten)]);
     one_of!(
         any.get(Any::choice, "kind"),
         [

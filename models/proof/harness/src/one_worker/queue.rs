@@ -12,11 +12,12 @@ use althing::NodeId;
 use althing::contract_net::ledger::{Event, Task};
 use althing::contract_net::manager::Auction;
 use althing::contract_net::manager::cancelled::Kept;
+use althing::contract_net::manager::unawarded::Outlook;
 use althing::contract_net::{AwardRule, Ledger, Round, TaskId};
 use althing::relabel::{Relabel, Renaming};
 
 use super::winners::AnyWinners;
-use crate::any::{ANSWER, Any};
+use crate::any::{ANSWER, Any, any_of};
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct Queue {
@@ -38,6 +39,7 @@ pub(crate) struct View<'a, R> {
 pub(crate) enum Proposal {
     Ask { task: TaskId, nodes: Vec<NodeId> },
     Pause(NodeId),
+    Recall { node: NodeId, task: Option<TaskId>, doublings: u8 },
 }
 
 /// What the manager asks the queue.
@@ -63,11 +65,11 @@ impl Queue {
         self.any.flag(ANSWER)
     }
 
-    pub(crate) fn is_awaited<R>(&self, _: TaskId, _: &Auction, _: View<'_, R>) -> bool {
-        self.any.flag(ANSWER)
+    pub(crate) fn outlook<R>(&self, _: TaskId, _: &Auction, _: View<'_, R>) -> Outlook {
+        any_of!(self.any.byte(ANSWER), [(Outlook::Awaited), (Outlook::Absent), (Outlook::Unwanted)])
     }
 
-    pub(crate) fn failures(&self, _: TaskId, _: NodeId) -> u32 {
+    pub(crate) fn failures(&self, _: TaskId) -> u32 {
         self.any.small_number(ANSWER)
     }
 
@@ -86,18 +88,25 @@ impl Queue {
     pub(crate) fn is_paused(&self, _: NodeId) -> bool {
         self.any.flag(ANSWER)
     }
+
+    pub(crate) fn recall_timer(&self, _: NodeId) -> Option<u8> {
+        self.any.flag(ANSWER).then_some(self.any.byte(ANSWER))
+    }
 }
 
 /// What the manager tells the queue.
 impl Queue {
     pub(crate) fn enter<R>(&mut self, _: TaskId, _: bool, _: View<'_, R>) {}
+    pub(crate) fn move_to_front(&mut self, _: TaskId) {}
     pub(crate) fn observe<R>(&mut self, _: Event, _: View<'_, R>) {}
     pub(crate) fn note_bid(&mut self, _: NodeId) {}
     pub(crate) fn note_pass(&mut self, _: TaskId, _: NodeId) {}
+    pub(crate) fn forget_pass(&mut self, _: TaskId, _: NodeId) {}
     pub(crate) fn note_busy(&mut self, _: NodeId) {}
     pub(crate) fn note_silence(&mut self, _: NodeId) {}
     pub(crate) fn note_unwanted<R>(&mut self, _: TaskId, _: View<'_, R>) {}
     pub(crate) fn resume(&mut self, _: NodeId) {}
+    pub(crate) fn recall_is_due(&mut self, _: NodeId, _: u8) {}
     pub(crate) fn end_backoff(&mut self, _: TaskId) {}
     pub(crate) fn put_back(&mut self, _: TaskId, _: &[NodeId], _: &[NodeId]) {}
     pub(crate) fn free_things<R>(&mut self, _: TaskId, _: View<'_, R>) {}

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use crate::capabilities::Capabilities;
 use crate::contract_net::ids::AgentId;
+use crate::contract_net::ledger::Task;
 use crate::contract_net::manager::queue::View;
 use crate::contract_net::manager::queue::team::Team;
 use crate::contract_net::rules::Rules;
@@ -20,6 +21,8 @@ pub(super) struct Audience {
     failures: Failures,
     /// Whether the task has failed before, and its backoff runs.
     is_backing_off: bool,
+    /// Whether a round with a higher reserve follows if nobody wants the task in this one.
+    can_raise_reserve: bool,
 }
 
 /// How many awards of one task each contractor has failed at, declined or let expire.
@@ -27,9 +30,14 @@ pub(super) struct Audience {
 pub(super) struct Failures(BTreeMap<NodeId, u32>);
 
 impl Audience {
-    pub(super) fn new(needs: Capabilities, failures: Failures, is_backing_off: bool) -> Self {
-        let is_backing_off = is_backing_off && !failures.0.is_empty();
-        Self { needs, passed: BTreeSet::new(), failures, is_backing_off }
+    pub(super) fn new(task: &Task, failures: Failures, is_backing_off: bool) -> Self {
+        Self {
+            needs: task.terms.needs,
+            passed: BTreeSet::new(),
+            is_backing_off: is_backing_off && !failures.0.is_empty(),
+            failures,
+            can_raise_reserve: task.can_raise_reserve(),
+        }
     }
 
     pub(super) fn set_passed(&mut self, node: NodeId, has_passed: bool) {
@@ -46,6 +54,11 @@ impl Audience {
 
     pub(super) fn passers(&self) -> impl Iterator<Item = NodeId> {
         self.passed.iter().copied()
+    }
+
+    /// Whether a member has passed, and the next round has a higher reserve.
+    pub(super) fn is_raise_due(&self) -> bool {
+        self.can_raise_reserve && !self.passed.is_empty()
     }
 
     pub(super) fn end_backoff(&mut self) {

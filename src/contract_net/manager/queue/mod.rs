@@ -104,7 +104,7 @@ impl Queue {
         self.issued = self.issued.saturating_add(1);
         let place = Place { number: self.issued, task };
         let failures = self.failures.get(&task).cloned().unwrap_or_default();
-        let audience = Audience::new(known.terms.needs, failures, is_backing_off);
+        let audience = Audience::new(known, failures, is_backing_off);
 
         // Without a backlog, `propose` would only take the task out of its group again.
         let is_alone =
@@ -296,10 +296,9 @@ impl Queue {
         let has_pass = audience.passers().next().is_some();
         let is_unstaffed = !has_pass && audience.candidates(view).next().is_none();
         let is_absent = is_unstaffed || audience.candidates(view).any(is_gone);
-        // A higher reserve may win over those who have passed, so a dead member must not hold it down.
-        let is_raise_due = has_pass && view.ledger.task(task).is_some_and(Task::can_raise_reserve);
 
-        if is_absent && view.rules.waits_for_absent(is_raise_due) {
+        // A higher reserve may win over those who have passed, so a dead member must not hold it down.
+        if is_absent && view.rules.waits_for_absent(audience.is_raise_due()) {
             Outlook::Absent
         } else {
             Outlook::Unwanted

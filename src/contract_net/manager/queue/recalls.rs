@@ -6,7 +6,7 @@
 //! A recall holds no slot, and no auction waits for its answer. So it delays neither a fresh task nor the end of a round.
 
 use alloc::collections::BTreeSet;
-use core::ops::Bound::{Excluded, Unbounded};
+use core::ops::Bound::{self, Excluded, Unbounded};
 
 use crate::contract_net::manager::queue::{Audience, Lead, Place, Proposal, Queue, View};
 use crate::contract_net::manager::timer::doublings;
@@ -107,8 +107,23 @@ impl Queue {
         let groups = self.waiting.iter().filter(|(audience, _)| audience.may_recall(node, &self.team, view));
         let groups = groups.map(|(_, places)| places);
 
-        let after_previous = (previous.map_or(Unbounded, Excluded), Unbounded);
-        let next = groups.clone().filter_map(|places| places.range(after_previous).next()).min();
-        next.or_else(|| groups.filter_map(BTreeSet::first).min()).copied()
+        let avoided = self.places_to_avoid(previous);
+        let next_after = |start: Bound<Place>| {
+            let later = groups.clone().map(|places| places.range((start, Unbounded)));
+            later.filter_map(|mut places| places.find(|place| !avoided.contains(place))).min()
+        };
+
+        let next = previous.and_then(|previous| next_after(Excluded(previous)));
+        let next = next.or_else(|| next_after(Unbounded));
+        next.or_else(|| groups.clone().filter_map(BTreeSet::first).min()).copied()
+    }
+
+    /// The tasks of the latest recalls. Only one contractor can win each, and the bids of the others would come too late to end their
+    /// waits. But a contractor whose previous task is still open avoids none, so that it gets to every task in turn.
+    fn places_to_avoid(&self, previous: Option<Place>) -> BTreeSet<Place> {
+        if previous.is_some_and(|place| self.tickets.contains_key(&place.task)) {
+            return BTreeSet::new();
+        }
+        self.recalls.values().filter_map(|recall| recall.previous).collect()
     }
 }

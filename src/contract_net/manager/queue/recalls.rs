@@ -118,8 +118,10 @@ impl Queue {
         next.or_else(|| groups.clone().filter_map(BTreeSet::first).min()).copied()
     }
 
-    /// The tasks of the latest recalls. Only one contractor can win each, and the bids of the others would come too late to end their
-    /// waits. But a contractor whose previous task is still open avoids none, so that it gets to every task in turn.
+    /// The tasks that the next recall should skip, because contractors were last recalled for them. Only one contractor can win a
+    /// task, and the bids of the others would come too late to end their waits.
+    ///
+    /// While the task of its own `previous` recall is still open, a contractor skips none, so that it gets to every task in turn.
     fn places_to_avoid(&self, previous: Option<Place>) -> BTreeSet<Place> {
         if previous.is_some_and(|place| self.tickets.contains_key(&place.task)) {
             return BTreeSet::new();

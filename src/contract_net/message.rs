@@ -15,7 +15,7 @@
 //! | [`Message::Report`] | final report | inform, failure |
 //! | [`Message::ReportAck`] | | |
 //! | [`Message::Cancel`] | termination | cancel |
-//! | [`Message::Floor`] | | |
+//! | [`Message::Floor`], [`Message::Gap`] | | |
 //!
 //! Messages carry no times. The manager's timer `Bids` limits the time for bids, and the contractor's timer
 //! `Bid` limits how long its bid is valid. A [claim](Claim) carries a number instead of the time when it was
@@ -134,6 +134,14 @@ pub enum Message {
         /// The lowest task that may still be awarded.
         task: TaskId,
     },
+    /// From the manager: no task from `start` up to, but not including, `end` will be awarded again, so the contractor can drop its
+    /// promises for them. The manager sends this while an older task that has not ended holds the floor down.
+    Gap {
+        /// The lowest number of the gap.
+        start: TaskId,
+        /// The first number after the gap.
+        end: TaskId,
+    },
 }
 
 /// The terms on which a task is offered to agents.
@@ -207,7 +215,7 @@ pub enum Ack {
 }
 
 impl Message {
-    /// The task that the message is about.
+    /// The task that the message is about. For a gap, that is its start.
     pub const fn task(&self) -> TaskId {
         match self {
             Self::Announce { task, .. }
@@ -221,7 +229,8 @@ impl Message {
             | Self::Report { task, .. }
             | Self::ReportAck { task, .. }
             | Self::Cancel { task, .. }
-            | Self::Floor { task } => *task,
+            | Self::Floor { task }
+            | Self::Gap { start: task, .. } => *task,
         }
     }
 }

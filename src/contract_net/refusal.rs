@@ -107,12 +107,12 @@ pub enum Refusal {
     /// A manager received a request for a contractor, or the other way round.
     #[error("the request is meant for the other role (manager or contractor)")]
     WrongRole,
-    /// The contractor has dropped its promises up to this task, because its manager will never award those tasks again.
-    #[error("task {task} is forgotten: this contractor takes only tasks from number {floor} on")]
+    /// The contractor has dropped its promise for this task, because its manager will never award the task again.
+    #[error("task {task} is forgotten: the next task that this contractor can take is number {floor}")]
     Forgotten {
         /// The task in the message.
         task: TaskId,
-        /// The contractor's [floor](crate::contract_net::Promises::floor).
+        /// The [floor of the task](crate::contract_net::Promises::floor_of).
         floor: TaskId,
     },
 }

@@ -16,7 +16,7 @@ impl raft::Command for Command {
             }
             Self::Join { .. } | Self::Leave { .. } | Self::Reannounce { .. } | Self::Award { .. } => 0,
             Self::Release { .. } | Self::Accept { .. } | Self::Cancel { .. } => 0,
-            Self::Forget { .. } | Self::GiveUp { .. } => 0,
+            Self::Forget { .. } | Self::GiveUp { .. } | Self::Detach { .. } | Self::ForgetAgent { .. } => 0,
         };
         (size_of_val(self) + heap) as u64
     }

@@ -151,7 +151,10 @@ impl Chronicle {
     fn writes<A: AwardRule, R: Rules>(&mut self, step: &Step<'_, Participant<A, R>>, command: &Command) {
         match command {
             Command::Create { task, terms } => drop(self.tasks.insert(*task, Story::of(terms))),
-            Command::Join { .. } => {}
+            Command::Join { .. } | Command::Detach { .. } => {}
+            Command::ForgetAgent { agent } => {
+                self.owed.remove(agent);
+            }
             Command::Forget { task } => self.of(*task).is_in_ledger = false,
             Command::Leave { agent } => {
                 for story in self.tasks.values_mut() {
@@ -313,7 +316,8 @@ impl Chronicle {
                 };
                 self.broken.accepted_current |= !is_true;
             }
-            Message::Report { .. } | Message::Cancel { .. } | Message::Floor { .. } => {}
+            Message::Report { .. } | Message::Cancel { .. } => {}
+            Message::Floor { .. } | Message::Gap { .. } => {}
         }
     }
 
@@ -325,7 +329,7 @@ impl Chronicle {
             Message::Announce { .. } | Message::Award { .. } | Message::Reject { .. } => return,
             Message::Claim { .. } | Message::Go { .. } | Message::Decline { .. } => return,
             Message::Report { .. } | Message::ReportAck { .. } | Message::Cancel { .. } => return,
-            Message::Floor { .. } => return,
+            Message::Floor { .. } | Message::Gap { .. } => return,
         };
         let counts =
             |auction: &Auction| auction.round() == round && auction.invited().any(|node| node == from);

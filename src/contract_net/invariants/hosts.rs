@@ -72,7 +72,7 @@ impl Hosts {
                     Message::Bid { .. } | Message::Refuse { .. } | Message::Award { .. } => false,
                     Message::Claim { .. } | Message::Go { .. } | Message::Decline { .. } => false,
                     Message::Report { .. } | Message::ReportAck { .. } | Message::Cancel { .. } => false,
-                    Message::Floor { .. } => false,
+                    Message::Floor { .. } | Message::Gap { .. } => false,
                 };
                 let key = (agent, message.task());
                 if self.bids.get(&key).is_some_and(|(round, ..)| is_over(*round)) {

@@ -33,7 +33,7 @@
 //! | [`timers_run`]: every timer runs that the tables of the machines list | one node and its timers |
 //! | [`tells_ends`]: the application is told when a task ends | one step |
 //! | [`stops_with_reason`]: a host must stop its work only when the award or its lease is over | one step |
-//! | [`floor_is_final`]: no task below the manager's floor can be awarded again | one step |
+//! | [`floor_is_final`]: no task below the manager's floor, or in one of its gaps, can be awarded again | one step |
 //! | [`drops_only_settled`]: a contractor drops only promises that are settled | one step |
 //! | [`sound`]: the fields of a machine are consistent | one node |
 //!
@@ -159,7 +159,7 @@ pub fn durable_before_award<A: AwardRule, R: Rules>(step: &Step<'_, Participant<
         Message::Announce { .. } | Message::Bid { .. } | Message::Refuse { .. } => true,
         Message::Reject { .. } | Message::Claim { .. } | Message::Go { .. } => true,
         Message::Decline { .. } | Message::Report { .. } | Message::ReportAck { .. } => true,
-        Message::Cancel { .. } | Message::Floor { .. } => true,
+        Message::Cancel { .. } | Message::Floor { .. } | Message::Gap { .. } => true,
     })
 }
 
@@ -177,7 +177,8 @@ pub fn durable_before_report<A: AwardRule, R: Rules>(step: &Step<'_, Participant
         Message::Decline { task, epoch } => disk.promises.fence(*task) >= *epoch,
         Message::Announce { .. } | Message::Bid { .. } | Message::Refuse { .. } => true,
         Message::Award { .. } | Message::Reject { .. } | Message::Go { .. } => true,
-        Message::ReportAck { .. } | Message::Cancel { .. } | Message::Floor { .. } => true,
+        Message::ReportAck { .. } | Message::Cancel { .. } => true,
+        Message::Floor { .. } | Message::Gap { .. } => true,
     })
 }
 
@@ -285,8 +286,8 @@ pub fn tells_ends<A: AwardRule, R: Rules>(step: &Step<'_, Participant<A, R>>) ->
                 Event::Accepted { task: of, .. } | Event::Cancelled { task: of, .. } => *of == task,
                 Event::Released { task: of, next: None, .. } => *of == task,
                 Event::Unallocated { task: of, .. } => *of == task,
-                Event::Created { .. } | Event::Forgotten { .. } => false,
-                Event::Joined { .. } | Event::Left { .. } => false,
+                Event::Created { .. } | Event::Forgotten { .. } | Event::Detached { .. } => false,
+                Event::Joined { .. } | Event::Left { .. } | Event::AgentForgotten { .. } => false,
                 Event::Reannounced { .. } | Event::Awarded { .. } | Event::Released { .. } => false,
             },
             Op::Output(_) | Op::Write(_) | Op::Sync | Op::Send { .. } | Op::Arm(_) | Op::Disarm(_) => false,
@@ -317,7 +318,8 @@ pub fn stops_with_reason<A: AwardRule, R: Rules>(step: &Step<'_, Participant<A, 
             Message::Award { .. } | Message::ReportAck { .. } | Message::Cancel { .. } => true,
             Message::Announce { .. } | Message::Reject { .. } | Message::Go { .. } => false,
             Message::Bid { .. } | Message::Refuse { .. } | Message::Claim { .. } => false,
-            Message::Decline { .. } | Message::Report { .. } | Message::Floor { .. } => false,
+            Message::Decline { .. } | Message::Report { .. } => false,
+            Message::Floor { .. } | Message::Gap { .. } => false,
         },
         Cause::Event(machine::Event::Timer(_) | machine::Event::Input(_)) | Cause::Restart => false,
     })
@@ -359,6 +361,7 @@ fn is_sound_manager<A: AwardRule, R: Rules>(manager: &Manager<A, R>) -> bool {
         (Some(_), _) => false,
     }) && ledger.tasks().all(|(id, it)| manager.lease(id).is_some() == (it.phase == Phase::Awarded))
         && ledger.agents().all(|(id, agent)| usize::try_from(agent.load) == Ok(load(id)))
+        && ledger.tasks().filter_map(|(_, task)| task.award).all(|award| ledger.agent(award.agent).is_some())
 }
 
 fn is_sound_contractor<R: Rules>(contractor: &Contractor<R>) -> bool {

@@ -33,6 +33,8 @@ impl<S: Survey> Case<'_, S> {
             }
             Command::Cancel { task } => self.may_cancel(*task),
             Command::Forget { task } => self.may_forget(*task),
+            Command::Detach { task } => self.may_detach(*task),
+            Command::ForgetAgent { agent } => self.may_forget_agent(rules, *agent),
             Command::GiveUp { task, round, why, lowest } => {
                 self.may_give_up(rules, *task, *round, *why, *lowest)
             }
@@ -171,6 +173,25 @@ impl<S: Survey> Case<'_, S> {
             return Err(CommandError::StillNeeded(task));
         }
         Ok(Event::Forgotten { task })
+    }
+
+    /// A task that has not ended still waits for its dependencies, or has begun only because they are done.
+    fn may_detach(&self, task: TaskId) -> Result<Event, CommandError> {
+        let phase = self.known(task)?.phase;
+        if !phase.is_terminal() {
+            return Err(CommandError::WrongPhase { task, phase });
+        }
+        Ok(Event::Detached { task })
+    }
+
+    fn may_forget_agent<R: Rules>(&self, rules: R, agent: AgentId) -> Result<Event, CommandError> {
+        if !self.survey.has_account(agent) {
+            return Err(CommandError::UnknownAgent(agent));
+        }
+        if self.survey.is_member(agent) || rules.keeps_account(self.survey.is_named(agent)) {
+            return Err(CommandError::AgentStillNeeded(agent));
+        }
+        Ok(Event::AgentForgotten { agent })
     }
 
     fn may_cancel(&self, task: TaskId) -> Result<Event, CommandError> {

@@ -148,4 +148,12 @@ pub enum CommandError {
         /// Its last round.
         last: Round,
     },
+    /// The ledger has no account of this agent.
+    #[error("agent {0} has never joined, or is forgotten")]
+    UnknownAgent(AgentId),
+    /// The agent is a member, or the latest award of a task in the ledger is its own.
+    #[error(
+        "agent {0} cannot be forgotten, because it has not left or a task that it won last is not forgotten"
+    )]
+    AgentStillNeeded(AgentId),
 }

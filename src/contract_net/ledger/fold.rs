@@ -39,6 +39,21 @@ impl<'a> Books<'a> {
         }
     }
 
+    pub(super) fn close_account(&mut self, agent: AgentId) {
+        self.leave(agent);
+        self.agents.remove(&agent);
+    }
+
+    /// Call this before the task's latest award goes to `winner`, or with `None` before the task is removed.
+    pub(super) fn replace_winner(&mut self, task: &Task, winner: Option<AgentId>) {
+        if let Some(award) = task.award {
+            self.index.unname(award.agent);
+        }
+        if let Some(agent) = winner {
+            self.index.name(agent);
+        }
+    }
+
     pub(super) fn pay(&mut self, agent: AgentId, price: Money) {
         if let Some(agent) = self.agents.get_mut(&agent) {
             agent.done = agent.done.saturating_add(1);

@@ -26,6 +26,8 @@ pub(super) struct Index {
     members: BTreeMap<Capabilities, BTreeSet<AgentId>>,
     /// The tasks that directly depend on each task, in any phase. No set is empty.
     dependents: BTreeMap<TaskId, BTreeSet<TaskId>>,
+    /// For each agent, the number of tasks whose latest award is its own. No number is 0.
+    named: BTreeMap<AgentId, u64>,
 }
 
 impl Index {
@@ -66,6 +68,25 @@ impl Index {
 
     pub(super) fn leave(&mut self, capabilities: Capabilities, agent: AgentId) {
         remove(&mut self.members, capabilities, agent);
+    }
+
+    /// Notes that this agent has the latest award of one more task.
+    pub(super) fn name(&mut self, agent: AgentId) {
+        *self.named.entry(agent).or_default() += 1;
+    }
+
+    /// Undoes [`Index::name`].
+    pub(super) fn unname(&mut self, agent: AgentId) {
+        if let Entry::Occupied(mut count) = self.named.entry(agent) {
+            *count.get_mut() -= 1;
+            if *count.get() == 0 {
+                count.remove();
+            }
+        }
+    }
+
+    pub(super) fn is_named(&self, agent: AgentId) -> bool {
+        self.named.contains_key(&agent)
     }
 
     pub(super) fn depends(&mut self, task: TaskId, on: TaskId) {

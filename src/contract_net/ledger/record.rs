@@ -56,6 +56,10 @@ impl Task {
         self.round = self.next_round().unwrap_or(self.round);
     }
 
+    pub(super) fn detach(&mut self) {
+        self.terms.after.clear();
+    }
+
     /// Applies a command that has passed the checks and leads to another phase.
     #[inline]
     pub(super) fn advance(&mut self, command: &Command, findings: Findings) -> Option<Ending> {
@@ -86,6 +90,8 @@ impl Task {
             Command::Create { .. }
             | Command::Reannounce { .. }
             | Command::Forget { .. }
+            | Command::Detach { .. }
+            | Command::ForgetAgent { .. }
             | Command::Join { .. }
             | Command::Leave { .. } => return None,
         }

@@ -21,6 +21,11 @@ pub(crate) trait Survey {
 
     fn is_member(&self, agent: AgentId) -> bool;
 
+    fn has_account(&self, agent: AgentId) -> bool;
+
+    /// Whether the latest award of any task is this agent's.
+    fn is_named(&self, agent: AgentId) -> bool;
+
     fn is_anybody_able(&self, task: &Task) -> bool;
 
     fn has_dependents(&self, task: TaskId) -> bool;
@@ -70,6 +75,14 @@ impl Survey for Ledger {
 
     fn is_member(&self, agent: AgentId) -> bool {
         self.agent(agent).is_some_and(|known| known.is_member)
+    }
+
+    fn has_account(&self, agent: AgentId) -> bool {
+        self.agent(agent).is_some()
+    }
+
+    fn is_named(&self, agent: AgentId) -> bool {
+        self.index().is_named(agent)
     }
 
     fn is_anybody_able(&self, task: &Task) -> bool {

@@ -2,6 +2,7 @@
 
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
+use alloc::vec;
 
 use crate::contract_net::award::AwardRule;
 use crate::contract_net::ids::{TaskId, Tenure};
@@ -62,7 +63,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         }
         let (queue, view) = self.queue_and_view();
         queue.free_things(task, view);
-        self.forget_if_unneeded(task, out);
+        self.forget_if_unneeded(vec![task], out);
     }
 
     /// Whether this task is cancelled, and still keeps the things that it touches.

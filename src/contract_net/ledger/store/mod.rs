@@ -33,7 +33,7 @@ use crate::relabel::Relabel;
 )]
 pub struct Ledger {
     tasks: BTreeMap<TaskId, Task>,
-    /// Agents that left are kept, together with their earnings.
+    /// Agents that left are kept, together with their earnings, until they are forgotten.
     agents: BTreeMap<AgentId, Agent>,
     /// The highest number of a task that was forgotten. New tasks have higher numbers.
     forgotten: Option<TaskId>,
@@ -125,6 +125,7 @@ impl Ledger {
         match *command {
             Command::Join { agent, capabilities, capacity } => books.join(agent, capabilities, capacity),
             Command::Leave { agent } => books.leave(agent),
+            Command::ForgetAgent { agent } => books.close_account(agent),
             Command::Create { task, ref terms } => {
                 let record = Task::new(terms.clone(), findings.waits);
                 books.link(task, terms);
@@ -132,8 +133,15 @@ impl Ledger {
                 self.tasks.insert(task, record);
             }
             Command::Forget { task } => {
-                books.unlink(task, &self.tasks.remove(&task)?.terms);
+                let record = self.tasks.remove(&task)?;
+                books.unlink(task, &record.terms);
+                books.replace_winner(&record, None);
                 self.forgotten = self.forgotten.max(Some(task));
+            }
+            Command::Detach { task } => {
+                let record = self.tasks.get_mut(&task)?;
+                books.unlink(task, &record.terms);
+                record.detach();
             }
             // The phase stays, so the books do too.
             Command::Reannounce { task, why, .. } => self.tasks.get_mut(&task)?.reannounce(why),
@@ -147,6 +155,9 @@ impl Ledger {
                     Some(latest) if *latest.key() == task => latest.into_mut(),
                     Some(_) | None => self.tasks.get_mut(&task)?,
                 };
+                if let Command::Award { agent, .. } = *command {
+                    books.replace_winner(record, Some(agent));
+                }
                 books.leave_phase(task, record);
                 let ending = record.advance(command, findings);
                 books.enter_phase(task, record);

@@ -42,6 +42,9 @@ impl Ledger {
     fn add(&mut self, tasks: BTreeMap<TaskId, Task>, agents: BTreeMap<AgentId, Agent>) {
         for (id, task) in &tasks {
             task.terms.after.iter().for_each(|after| self.index.depends(*id, *after));
+            if let Some(award) = task.award {
+                self.index.name(award.agent);
+            }
             match task.phase {
                 Phase::Bidding => self.index.open(&task.terms, *id),
                 Phase::Awarded => self.index.hold(&task.terms, *id),

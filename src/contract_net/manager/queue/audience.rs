@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use crate::capabilities::Capabilities;
 use crate::contract_net::ids::AgentId;
-use crate::contract_net::ledger::Task;
+use crate::contract_net::ledger::{Ledger, Task};
 use crate::contract_net::manager::queue::View;
 use crate::contract_net::manager::queue::team::Team;
 use crate::contract_net::rules::Rules;
@@ -27,14 +27,18 @@ pub(super) struct Audience {
 
 /// How many awards of one task each contractor has failed at, declined or let expire.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Relabel)]
-pub(super) struct Failures(BTreeMap<NodeId, u32>);
+pub(super) struct Failures {
+    by_node: BTreeMap<NodeId, u32>,
+    /// All failures, including those of contractors that are no longer in `by_node`.
+    total: u32,
+}
 
 impl Audience {
     pub(super) fn new(task: &Task, failures: Failures, is_backing_off: bool) -> Self {
         Self {
             needs: task.terms.needs,
             passed: BTreeSet::new(),
-            is_backing_off: is_backing_off && !failures.0.is_empty(),
+            is_backing_off: is_backing_off && !failures.by_node.is_empty(),
             failures,
             can_raise_reserve: task.can_raise_reserve(),
         }
@@ -79,7 +83,7 @@ impl Audience {
     /// The same contractors, in ascending order. Most tasks exclude nobody, and then this needs no check for each contractor.
     pub(super) fn to_ask(&self, team: &Team, view: View<'_, impl Rules>) -> Vec<NodeId> {
         let mut nodes = Vec::with_capacity(view.ledger.count_able(self.needs));
-        if self.passed.is_empty() && self.failures.0.is_empty() && team.is_idle() {
+        if self.passed.is_empty() && self.failures.by_node.is_empty() && team.is_idle() {
             view.ledger.able(self.needs).for_each(|agent| nodes.push(agent.node()));
             nodes.retain(|node| *node != view.manager);
         } else {
@@ -120,16 +124,22 @@ impl Audience {
 
 impl Failures {
     pub(super) fn add(&mut self, node: NodeId) {
-        let count = self.0.entry(node).or_default();
+        let count = self.by_node.entry(node).or_default();
         *count = count.saturating_add(1);
+        self.total = self.total.saturating_add(1);
+    }
+
+    /// Otherwise a task that always fails would keep an entry for each contractor that has ever been a member.
+    pub(super) fn drop_forgotten_agents(&mut self, ledger: &Ledger) {
+        self.by_node.retain(|node, _| ledger.agent((*node).into()).is_some());
     }
 
     pub(super) fn total(&self) -> u32 {
-        self.0.values().copied().fold(0, u32::saturating_add)
+        self.total
     }
 
     #[inline]
     fn of(&self, node: NodeId) -> u32 {
-        self.0.get(&node).copied().unwrap_or(0)
+        self.by_node.get(&node).copied().unwrap_or(0)
     }
 }

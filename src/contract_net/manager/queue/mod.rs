@@ -134,7 +134,9 @@ impl Queue {
                 self.fill_slot(tenure.agent.node(), view);
             }
             Event::Released { task, tenure, next: Some(_), .. } => {
-                self.failures.entry(task).or_default().add(tenure.agent.node());
+                let failures = self.failures.entry(task).or_default();
+                failures.drop_forgotten_agents(view.ledger);
+                failures.add(tenure.agent.node());
                 self.end_award(task, tenure.agent, view);
             }
             Event::Released { task, tenure, next: None, .. }
@@ -147,7 +149,8 @@ impl Queue {
                 self.failures.remove(&task);
                 self.end_round(task, view);
             }
-            Event::Created { .. } | Event::Forgotten { .. } => {}
+            Event::Created { .. } | Event::Detached { .. } => {}
+            Event::Forgotten { .. } | Event::AgentForgotten { .. } => {}
         }
     }
 

@@ -208,7 +208,7 @@ impl<'a, A: AwardRule> Simulation<'a, A> {
             }
             Happened::Released { next: None, .. } => self.open -= 1,
             Happened::Created { .. } | Happened::Joined { .. } | Happened::Left { .. } => {}
-            Happened::Forgotten { .. } => {}
+            Happened::Forgotten { .. } | Happened::Detached { .. } | Happened::AgentForgotten { .. } => {}
             Happened::Reannounced { .. } | Happened::Released { next: Some(_), .. } => {}
         }
     }

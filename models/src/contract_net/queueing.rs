@@ -190,6 +190,7 @@ impl Queueing {
             }
             Command::Create { .. } | Command::Accept { .. } | Command::Cancel { .. } => {}
             Command::Forget { .. } | Command::Join { .. } => {}
+            Command::Detach { .. } | Command::ForgetAgent { .. } => {}
         }
     }
 

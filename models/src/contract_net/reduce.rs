@@ -45,7 +45,7 @@ fn is_dead_to_manager<R: Rules>(message: &Message, from: AgentId, manager: &Mana
         Message::Claim { .. } | Message::Report { .. } => false,
         Message::Announce { .. } | Message::Award { .. } | Message::Reject { .. } => false,
         Message::Go { .. } | Message::ReportAck { .. } | Message::Cancel { .. } => false,
-        Message::Floor { .. } => false,
+        Message::Floor { .. } | Message::Gap { .. } => false,
     }
 }
 
@@ -64,6 +64,7 @@ fn is_dead_to_contractor<R: Rules>(message: &Message, contractor: &Contractor<R>
     let floor = contractor.promises().floor();
     match *message {
         Message::Floor { task } => task <= floor,
+        Message::Gap { end, .. } => end <= floor,
         _ if message.task() < floor => true,
         // The latest award is not dead: the contractor answers it with its decline or report.
         Message::Award { epoch, .. } => epoch < fence,

@@ -167,7 +167,8 @@ fn of_manager<R: Rules>(
             manager::Input::Join { .. } => "join",
             manager::Input::Leave(_) => "leave",
             manager::Input::Forget(task) if phase(after, *task).is_some() => "forget: still needed",
-            manager::Input::Forget(_) => "forget",
+            manager::Input::Forget(_) | manager::Input::ForgetAll(_) => "forget",
+            manager::Input::ForgetAgent(_) => "forget an agent",
             manager::Input::Clear(_) if before == after => "window: nothing to clear",
             manager::Input::Clear(_) => of_window(before, after),
             manager::Input::Cancel(task) => match phase(before, *task) {
@@ -251,7 +252,7 @@ fn of_answer<R: Rules>(
         },
         Message::Announce { .. } | Message::Award { .. } | Message::Reject { .. } => "misdirected",
         Message::Go { .. } | Message::ReportAck { .. } | Message::Cancel { .. } => "misdirected",
-        Message::Floor { .. } => "misdirected",
+        Message::Floor { .. } | Message::Gap { .. } => "misdirected",
     }
 }
 
@@ -339,8 +340,8 @@ fn of_order<R: Rules>(
     after: &Contractor<R>,
 ) -> &'static str {
     match message {
-        Message::Floor { .. } if before == after => "floor: nothing to drop",
-        Message::Floor { .. } => "floor: drops promises",
+        Message::Floor { .. } | Message::Gap { .. } if before == after => "floor: nothing to drop",
+        Message::Floor { .. } | Message::Gap { .. } => "floor: drops promises",
         _ if message.task() < before.promises().floor() => "below the floor",
         Message::Announce { .. } => of_announcement(step),
         Message::Reject { .. } if before == after => "rejected: without a bid",

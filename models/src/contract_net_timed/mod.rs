@@ -193,6 +193,7 @@ fn may_manage<R: Rules>(manager: &Manager<LowestCost, R>, event: &Event<Agent<R>
             joined == usize::from(contractors) && manager.ledger().tasks().next().is_none()
         }
         Event::Input(Input::Manager(manager::Input::Cancel(task))) => phase(*task) == Some(Phase::Awarded),
+        Event::Input(Input::Manager(manager::Input::ForgetAll(_) | manager::Input::ForgetAgent(_))) => false,
         Event::Input(Input::Manager(manager::Input::Forget(_))) => is_cancelled && phase(SUCCESSOR).is_some(),
         Event::Input(Input::Manager(manager::Input::Leave(_) | manager::Input::Clear(_))) => false,
         Event::Input(Input::Contractor(_)) => false,

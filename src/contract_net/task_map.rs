@@ -58,13 +58,20 @@ impl<V> TaskMap<V> {
     }
 
     /// The position of the task, or where it would be inserted.
+    #[inline]
     fn place(&self, task: TaskId) -> Result<usize, usize> {
         match self.entries.back() {
             None => Err(0),
             Some((latest, _)) if *latest == task => Ok(self.entries.len() - 1),
             Some((latest, _)) if *latest < task => Err(self.entries.len()),
-            Some(_) => self.entries.binary_search_by_key(&task, |(known, _)| *known),
+            Some(_) => self.search(task),
         }
+    }
+
+    // Most lookups end before this, so it stays out of their callers.
+    #[inline(never)]
+    fn search(&self, task: TaskId) -> Result<usize, usize> {
+        self.entries.binary_search_by_key(&task, |(known, _)| *known)
     }
 }
 

@@ -15,8 +15,14 @@ pub(super) struct TaskRanges {
 
 impl TaskRanges {
     /// The ranges in ascending order.
-    pub(super) fn iter(&self) -> impl DoubleEndedIterator<Item = Range<TaskId>> {
+    #[cfg(feature = "serde")]
+    pub(super) fn iter(&self) -> impl Iterator<Item = Range<TaskId>> {
         self.ends.iter().map(|(start, end)| *start..*end)
+    }
+
+    #[inline]
+    pub(super) fn highest(&self) -> Option<Range<TaskId>> {
+        self.ends.last_key_value().map(|(start, end)| *start..*end)
     }
 
     /// The ranges that start at or below this number, the highest first.
@@ -27,6 +33,10 @@ impl TaskRanges {
     /// The range that has this number.
     #[inline]
     pub(super) fn find(&self, task: TaskId) -> Option<Range<TaskId>> {
+        // Each message asks, and nearly all are about tasks above the highest range.
+        if self.highest()?.end <= task {
+            return None;
+        }
         self.down_from(task).next().filter(|range| task < range.end)
     }
 

@@ -5,7 +5,7 @@ use crate::contract_net::ledger::{
     Command, CommandError, Event, NoAward, Phase, ReleaseReason, Survey, Task, UnallocatedReason,
 };
 use crate::contract_net::rules::Rules;
-use crate::contract_net::terms::Terms;
+use crate::contract_net::terms::{Ratio, Terms};
 
 /// All that the checks can see of a ledger.
 pub(super) struct Case<'a, S> {
@@ -235,8 +235,12 @@ impl Task {
     }
 
     /// Whether another round with a higher reserve follows if nobody wants the task in this one.
+    #[inline]
     pub(crate) fn can_raise_reserve(&self) -> bool {
-        self.next_round().is_some() && self.next_reserve(NoAward::NoBid) > self.reserve
+        // Most reserves are fixed, and need no division.
+        self.terms.escalation != Ratio::ONE
+            && self.next_round().is_some()
+            && self.next_reserve(NoAward::NoBid) > self.reserve
     }
 
     /// The lowest epoch for the next award, or `None` if the epochs are used up.

@@ -54,8 +54,9 @@ impl Gaps {
     }
 
     /// The gap that this member should hear of now.
+    #[inline]
     pub(super) fn next_for(&mut self, node: NodeId) -> Option<Range<TaskId>> {
-        let highest = self.ranges.iter().next_back()?;
+        let highest = self.ranges.highest()?;
         let told = self.told.get(&node);
         let lower = told.and_then(|told| self.ranges.down_from(*told).find(|gap| gap.start < *told));
 

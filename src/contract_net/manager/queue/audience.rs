@@ -34,6 +34,7 @@ pub(super) struct Failures {
 }
 
 impl Audience {
+    #[inline]
     pub(super) fn new(task: &Task, failures: Failures, is_backing_off: bool) -> Self {
         Self {
             needs: task.terms.needs,

@@ -1,6 +1,6 @@
 //! Keeps each open task listed in exactly one spot.
 
-use alloc::collections::btree_map::Entry;
+use alloc::collections::BTreeSet;
 
 use crate::contract_net::ids::TaskId;
 use crate::contract_net::manager::queue::{Audience, Lead, Queue};
@@ -44,12 +44,13 @@ impl Queue {
     pub(super) fn file(&mut self, ticket: Ticket) {
         match ticket.spot {
             Spot::Waiting => {
-                let group = self.waiting.entry(ticket.audience.clone()).or_default();
-                // A contractor with a free slot would have taken the earlier tasks of the group.
-                if group.is_empty() {
+                if let Some(group) = self.waiting.get_mut(&ticket.audience) {
+                    // A contractor with a free slot would have taken the earlier tasks of the group.
+                    group.insert(ticket.place);
+                } else {
+                    self.waiting.insert(ticket.audience.clone(), BTreeSet::from([ticket.place]));
                     self.leads.push(Lead::Work(ticket.audience.clone()));
                 }
-                group.insert(ticket.place);
             }
             Spot::Held(node) => self.team.hold(node, ticket.place),
             Spot::Blocked => {}
@@ -62,10 +63,10 @@ impl Queue {
         let ticket = self.tickets.remove(&task)?;
         match ticket.spot {
             Spot::Waiting => {
-                if let Entry::Occupied(mut group) = self.waiting.entry(ticket.audience.clone()) {
-                    group.get_mut().remove(&ticket.place);
-                    if group.get().is_empty() {
-                        group.remove();
+                if let Some(group) = self.waiting.get_mut(&ticket.audience) {
+                    group.remove(&ticket.place);
+                    if group.is_empty() {
+                        self.waiting.remove(&ticket.audience);
                     }
                 }
             }

@@ -28,10 +28,10 @@ fn a_backlog_costs_nothing_while_all_contractors_are_busy() {
 }
 
 #[test]
-fn an_idle_contractor_that_passes_is_asked_about_each_job_once_in_64_leases() {
-    for waiting in [0, 499] {
+fn an_idle_contractor_that_passes_is_asked_about_each_job_once_in_8_leases_or_in_64_if_there_are_many() {
+    for (waiting, questions_per_job) in [(0, 0), (99, 8), (2_000, 1)] {
         let cost = cost_of_64_leases(2, waiting + 1);
-        assert_eq!(cost.offers, waiting);
+        assert_eq!(cost.offers, waiting * questions_per_job, "{waiting} jobs wait");
         assert_eq!(cost.writes, 0);
     }
 }

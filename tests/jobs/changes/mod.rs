@@ -5,6 +5,7 @@ mod failures;
 mod forgetting;
 mod new_disk;
 mod passes;
+mod recovery;
 
 use althing::NodeId;
 use althing::contract_net::jobs::{JobState, ManagerInput};

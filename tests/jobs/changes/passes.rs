@@ -12,7 +12,7 @@ use crate::net::Net;
 const JOB_MILLIS: u64 = 100;
 
 /// Runs for a while, in which these contractors pass on every job.
-fn run_with_passes(net: &mut Net, passing: &'static [usize], millis: u64) {
+pub(super) fn run_with_passes(net: &mut Net, passing: &'static [usize], millis: u64) {
     net.bid = Box::new(|node, cost, _| (!passing.contains(&node)).then_some(cost));
     net.run(millis);
     net.bid = Box::new(|_, cost, _| Some(cost));
@@ -49,8 +49,8 @@ enum Outage {
 
 #[test]
 fn beside_a_contractor_that_always_passes_a_minutes_outage_of_the_other_costs_no_job() {
-    // Jobs that all have declined back off until about 64 leases have passed. A contractor that joins ends that at once.
-    for (outage, longest_wait) in [(Outage::Passes, 10_000), (Outage::CutOff, 20), (Outage::Dies, 20)] {
+    // Jobs that all have declined back off for up to eight leases. A contractor that joins ends that at once.
+    for (outage, longest_wait) in [(Outage::Passes, 8_000), (Outage::CutOff, 20), (Outage::Dies, 20)] {
         let mut net = Net::with_sessions(2, 1, |node, _| (node != 1).then_some(JOB_MILLIS));
         net.bid_millis = |_| 0;
         submit_backlog(&mut net, 3);

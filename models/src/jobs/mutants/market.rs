@@ -1,9 +1,9 @@
 //! Deliberate bugs in the choice of winners.
 
 use super::{Broken, Mutant};
-use crate::jobs::profiles::{BROKEN_RIVAL, FAILURES, LARGE_TEAM, RESTARTED_RIVAL};
+use crate::jobs::profiles::{BROKEN_RIVAL, FAILURES, LARGE_TEAM, RECOVERY, RESTARTED_RIVAL};
 
-pub(in crate::jobs) const MUTANTS: [Mutant; 4] = [
+pub(in crate::jobs) const MUTANTS: [Mutant; 6] = [
     Mutant::of_rules(
         "jobs-forgive-failures",
         "the lowest bidder wins a job however often it has failed at it (is_failure)",
@@ -31,5 +31,19 @@ pub(in crate::jobs) const MUTANTS: [Mutant; 4] = [
         Broken::FewJobs,
         "OfferedInOrder",
         LARGE_TEAM,
+    ),
+    Mutant::of_rules(
+        "jobs-remember-outages",
+        "the wait after passes keeps growing although the contractor has recovered (is_recovery)",
+        Broken::NeverRecovers,
+        "BacksOff",
+        RECOVERY,
+    ),
+    Mutant::of_rules(
+        "jobs-reset-at-any-bid",
+        "a bid for one job resets the wait for another, which the contractor always declines (is_recovery)",
+        Broken::AlwaysRecovers,
+        "BacksOff",
+        RECOVERY,
     ),
 ];

@@ -1,22 +1,22 @@
 //! The backlog as the manual describes it: a plain list of the open jobs, each with the contractors that have passed on it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use althing::NodeId;
 use althing::contract_net::jobs::Timer;
 
-use super::auctions::Bidder;
+use super::waits::{MAX_WAIT_DOUBLINGS, Wait};
 
 /// A backoff begins at a quarter of a lease, and doubles up to 64 leases.
 const MAX_DOUBLINGS: u8 = 8;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Queue {
-    jobs: Vec<Job>,
-    /// Whether the timer runs after which passes expire.
-    pub(super) has_reoffer: bool,
-    /// How often passes have expired since no job was left waiting.
-    pub(super) reoffers: u8,
+    pub(super) jobs: Vec<Job>,
+    /// The doublings of the running timers after which passes expire.
+    pub(super) reoffers: BTreeSet<u8>,
+    /// A contractor without an entry waits for a quarter of a lease.
+    pub(super) waits: BTreeMap<NodeId, Wait>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -30,15 +30,20 @@ pub(super) struct Job {
     pub(super) number: Option<u64>,
     /// An award has its key.
     is_held: bool,
+    /// How often it has backed off after a lost attempt.
     backoffs: u8,
+    /// How often it has been unwanted since a recovery.
+    pub(super) refusals: u8,
     /// The timer that ends its backoff or delay.
     sleeps_until: Option<Timer>,
     /// It goes to the end of the queue when it wakes up.
     goes_last: bool,
     /// It has backed off after a lost attempt before.
     was_lost: bool,
-    /// Whether it was not behind the last waiting job when the reoffer timer started.
-    is_early: bool,
+    /// The reoffer timers at whose start it was not behind the last waiting job.
+    pub(super) early_for: BTreeSet<u8>,
+    /// The contractors whose wait has last doubled after a timer for which it was early.
+    pub(super) declined_by: BTreeSet<NodeId>,
 }
 
 impl Queue {
@@ -68,8 +73,11 @@ impl Queue {
     /// The key is free without a setback. Its job keeps its place, and everybody is asked about it again.
     pub(super) fn release(&mut self, key: &str) {
         let Some(place) = self.jobs.iter().position(|job| job.task.starts_with(key)) else { return };
-        let Job { task, backoffs, was_lost, number, is_early, .. } = self.jobs[place];
-        self.jobs[place] = Job { task, backoffs, was_lost, number, is_early, ..Job::default() };
+        let job = &mut self.jobs[place];
+        job.passes.clear();
+        job.is_held = false;
+        job.sleeps_until = None;
+        job.goes_last = false;
         self.jobs[place..].iter_mut().for_each(|job| job.are_passes_doubtful = !job.passes.is_empty());
     }
 
@@ -82,8 +90,9 @@ impl Queue {
             self.move_to_end(task);
         }
         let Some(job) = self.jobs.iter_mut().find(|job| job.task == task) else { return 0 };
-        let doublings = job.backoffs;
-        job.backoffs = MAX_DOUBLINGS.min(doublings + u8::from(!is_delay));
+        let doublings = if is_unwanted { job.refusals.min(MAX_WAIT_DOUBLINGS) } else { job.backoffs };
+        job.backoffs = MAX_DOUBLINGS.min(job.backoffs + u8::from(is_lost));
+        job.refusals = MAX_DOUBLINGS.min(job.refusals + u8::from(is_unwanted));
         job.sleeps_until = timer;
         job.goes_last = goes_last;
         job.was_lost |= is_lost;
@@ -118,36 +127,10 @@ impl Queue {
         self.jobs.iter_mut().for_each(|job| _ = job.passes.remove(&node));
     }
 
-    pub(super) fn start_reoffer(&mut self) {
-        self.has_reoffer = true;
-        let end = self.jobs.iter().rposition(Job::waits).map_or(0, |last| last + 1);
-        self.jobs[..end].iter_mut().for_each(|job| job.is_early = true);
-    }
-
-    /// Only the contractors that have got to the end of the queue, as it was when the timer started, begin again.
-    pub(super) fn expire_passes(&mut self, bidders: &BTreeMap<NodeId, Bidder>) {
-        self.has_reoffer = false;
-        self.reoffers = MAX_DOUBLINGS.min(self.reoffers + 1);
-        for (&node, bidder) in bidders {
-            let early = || self.waiting().filter(|job| job.is_early);
-            if !early().all(|job| job.has_pass(node, bidder.load)) {
-                continue;
-            }
-            if early().any(|job| job.are_passes_doubtful) {
-                self.jobs
-                    .iter_mut()
-                    .for_each(|job| job.are_passes_doubtful |= job.passes.contains_key(&node));
-            } else {
-                self.forget_passes(node);
-            }
-        }
-        self.jobs.iter_mut().for_each(|job| job.is_early = false);
-    }
-
     fn move_to_end(&mut self, task: &str) {
         if let Some(place) = self.jobs.iter().position(|job| job.task == task) {
-            let Job { task, backoffs, was_lost, .. } = self.jobs.remove(place);
-            self.jobs.push(Job { task, backoffs, was_lost, ..Job::default() });
+            let Job { task, backoffs, refusals, was_lost, .. } = self.jobs.remove(place);
+            self.jobs.push(Job { task, backoffs, refusals, was_lost, ..Job::default() });
         }
     }
 }
@@ -158,7 +141,7 @@ impl Job {
         self.passes.get(&node).is_some_and(|load_at_pass| *load_at_pass <= load)
     }
 
-    fn waits(&self) -> bool {
+    pub(super) fn waits(&self) -> bool {
         self.sleeps_until.is_none() && !self.is_held
     }
 }

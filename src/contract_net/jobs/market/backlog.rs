@@ -3,7 +3,8 @@
 use alloc::collections::BTreeMap;
 use core::time::Duration;
 
-use super::{Failures, MAX_DOUBLINGS, Offer, Text};
+use super::waits::{Recoveries, Refusals, max_doublings};
+use super::{Failures, MAX_DOUBLINGS, Offer, Rules, Text};
 use crate::node::NodeId;
 
 /// A job's position in the backlog. No other job ever gets it, so it also names the job's offers.
@@ -23,6 +24,7 @@ pub(super) struct Backlog {
     last_queued: Place,
     /// Counts each time that a job begins to wait or to sleep. Stored traces have these numbers in their timers.
     last_timer: u64,
+    recoveries: Recoveries,
 }
 
 /// What the manager tells the market about a job.
@@ -40,8 +42,9 @@ pub(super) struct Job {
     pub(super) auction: Auction,
     /// The timer that ends its sleep.
     alarm: Option<Alarm>,
-    /// How often it has backed off; at most `MAX_DOUBLINGS`.
+    /// How often it has backed off after a lost attempt; at most `MAX_DOUBLINGS`.
     backoffs: u8,
+    refusals: Refusals,
     /// An attempt at it has been lost before, so the next loss moves it to the end of the backlog.
     was_lost: bool,
     /// A contractor has died during an attempt at it, so it may be a poison job.
@@ -129,14 +132,26 @@ impl Backlog {
         self.last_timer += 1;
         let number = self.last_timer;
         self.sleepers.insert(number, (place, cause));
-        job.alarm = Some(if let Sleep::Delayed(delay) = cause {
-            Alarm::Delay { number, delay }
-        } else {
-            let doublings = job.backoffs;
-            job.backoffs = MAX_DOUBLINGS.min(doublings + 1);
-            Alarm::Backoff { number, doublings }
+        job.alarm = Some(match cause {
+            Sleep::Delayed(delay) => Alarm::Delay { number, delay },
+            Sleep::Unwanted => {
+                let refusals = self.recoveries.note_refusal(&mut job.refusals, number);
+                Alarm::Backoff { number, doublings: refusals.min(max_doublings(self.places.len())) }
+            }
+            Sleep::Lost => {
+                let doublings = job.backoffs;
+                job.backoffs = MAX_DOUBLINGS.min(doublings + 1);
+                Alarm::Backoff { number, doublings }
+            }
         });
         job.alarm
+    }
+
+    /// Takes a bid for a waiting job.
+    pub(super) fn note_bid(&mut self, place: Place, rules: impl Rules) {
+        if let Some(job) = self.waiting.get(&place) {
+            self.recoveries.note_bid(job.refusals, self.last_timer, rules);
+        }
     }
 
     /// Ends the sleep that has this timer, and returns the job's place. The job is still parked.

@@ -1,0 +1,93 @@
+//! How long the manager waits before it asks again about declined jobs.
+//!
+//! Each wait covers many jobs, so it doubles while the answers stay the same. If any bid ended it, a contractor that wants
+//! some jobs would be asked about all others at full speed. So only a *recovery* ends it: a bid for a job that was declined.
+
+use alloc::collections::BTreeMap;
+
+use super::{MAX_DOUBLINGS, Place, Rules};
+use crate::node::NodeId;
+
+/// With more open jobs than this, asking about them all is so costly that a wait grows to 64 leases.
+const LARGE_BACKLOG: usize = 2_000;
+/// Otherwise, it grows to eight leases.
+const USUAL_MAX_DOUBLINGS: u8 = 5;
+
+/// The waits of the contractors that have passed on all waiting jobs.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Reoffers {
+    /// The running timers by their doublings, each with the last job that was waiting at its start. Contractors whose
+    /// waits have the same length share a timer.
+    pub(super) timers: BTreeMap<u8, Place>,
+    /// Only the waits that have doubled.
+    pub(super) waits: BTreeMap<NodeId, Wait>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Wait {
+    doublings: u8,
+    /// When its passes last expired, the contractor had passed on all waiting jobs up to this place.
+    last_declined: Place,
+}
+
+/// How often all contractors have declined one job.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Refusals {
+    /// At most `MAX_DOUBLINGS`.
+    count: u8,
+    /// The number of the backoff that followed the latest one.
+    timer: u64,
+}
+
+/// For each count of refusals, the latest timer before a recovery that resets this count. So a recovery visits no job.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Recoveries([u64; MAX_DOUBLINGS as usize + 1]);
+
+pub(super) fn max_doublings(open_jobs: usize) -> u8 {
+    if open_jobs > LARGE_BACKLOG { MAX_DOUBLINGS } else { USUAL_MAX_DOUBLINGS }
+}
+
+impl Reoffers {
+    pub(super) fn doublings(&self, node: NodeId) -> u8 {
+        self.waits.get(&node).map_or(0, |wait| wait.doublings)
+    }
+
+    pub(super) fn double(&mut self, node: NodeId, last_declined: Place, open_jobs: usize) {
+        let doublings = max_doublings(open_jobs).min(self.doublings(node) + 1);
+        self.waits.insert(node, Wait { doublings, last_declined });
+    }
+
+    /// Takes a bid for the job at `place`. `oldest` is the first waiting job.
+    pub(super) fn note_bid(&mut self, node: NodeId, place: Place, oldest: Place, rules: impl Rules) {
+        let Some(wait) = self.waits.get(&node) else { return };
+
+        // If all the declined jobs are gone, the contractor cannot show its recovery, and the wait saves no offers.
+        if rules.is_recovery(place <= wait.last_declined) || oldest > wait.last_declined {
+            self.waits.remove(&node);
+        }
+    }
+}
+
+impl Recoveries {
+    /// Counts a refusal, and returns how many came before it.
+    pub(super) fn note_refusal(&self, refusals: &mut Refusals, timer: u64) -> u8 {
+        let earlier = self.count(*refusals);
+        *refusals = Refusals { count: MAX_DOUBLINGS.min(earlier + 1), timer };
+        earlier
+    }
+
+    /// Takes a bid for a job with these refusals.
+    pub(super) fn note_bid(&mut self, refusals: Refusals, last_timer: u64, rules: impl Rules) {
+        let count = self.count(refusals);
+
+        // An outage can end in the middle of the backlog, so it explains one more refusal of other jobs. Jobs with still
+        // more have another cause, and keep their backoffs.
+        if rules.is_recovery(count > 0) {
+            self.0[..=usize::from(MAX_DOUBLINGS.min(count + 1))].fill(last_timer);
+        }
+    }
+
+    fn count(&self, refusals: Refusals) -> u8 {
+        if refusals.timer > self.0[usize::from(refusals.count)] { refusals.count } else { 0 }
+    }
+}

@@ -78,3 +78,16 @@ fn if_each_bid_takes_ten_seconds_a_job_is_done_every_ten_seconds() {
         assert_eq!(count(&net, JobState::Abandoned), 0);
     }
 }
+
+/// The manual states this limit. A bid that is asked for again waits behind the contractor's whole window of offers.
+#[test]
+fn with_slow_bids_a_higher_capacity_finishes_fewer_long_jobs() {
+    for (capacity, done) in [(1, 59), (4, 13)] {
+        let mut net = Net::with_sessions(1, capacity, |_, _| Some(30_000));
+        net.bid_millis = |_| 10_000;
+        submit_backlog(&mut net, 1);
+        net.run(30 * MINUTE);
+
+        assert_eq!(count(&net, JobState::Done), done, "a capacity of {capacity}");
+    }
+}

@@ -22,11 +22,13 @@ fn election_inputs(input: election::Input<()>) {
     let Advance(()) = input; // Offer it in `Servers::inputs`.
 }
 
-/// The model leaves out `Clear`. Only `VariedMarket`, `ForgettingMarket` and `QueueMarket` offer `Cancel`.
+/// The model leaves out `Clear`. Only `VariedMarket`, `ForgettingMarket` and `QueueMarket` offer `Cancel`, and only
+/// `QueueMarket` offers `ForgetAll` and `ForgetAgent`.
+#[rustfmt::skip] // The compiler must show the pattern and its comment on one line.
 fn manager_inputs(input: manager::Input) {
     use manager::Input::*;
 
-    let (Create { .. } | Cancel(_) | Clear(_) | Join { .. } | Leave(_) | Forget(_)) = input; // Offer it in `Market::manager_inputs`.
+    let (Create { .. } | Cancel(_) | Clear(_) | Join { .. } | Leave(_) | Forget(_) | ForgetAll(_) | ForgetAgent(_)) = input; // Offer it in `Market::manager_inputs`.
 }
 
 /// Only `QueueMarket` offers `Pass`.

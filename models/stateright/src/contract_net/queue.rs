@@ -136,6 +136,9 @@ impl<R: Rules> QueueMarket<R> {
         let tasks: Vec<_> = ledger.tasks().map(|(task, _)| task).collect();
         let mut inputs: Vec<_> = tasks.into_iter().cycle().take(40).map(manager::Input::Forget).collect();
 
+        let ended = ledger.tasks().filter(|(_, record)| record.phase.is_terminal());
+        inputs.extend(repeat_n(manager::Input::ForgetAll(ended.map(|(task, _)| task).collect()), 3));
+
         if ledger.tasks().filter(|(_, record)| !record.phase.is_terminal()).count() < self.backlog {
             let task = next_task(ledger);
             inputs.extend(repeat_n(manager::Input::Create { task, terms: self.terms(task, ledger) }, 12));
@@ -146,6 +149,7 @@ impl<R: Rules> QueueMarket<R> {
                 inputs.push(manager::Input::Leave(node));
             } else {
                 inputs.extend(repeat_n(join(node), 6));
+                inputs.extend(repeat_n(manager::Input::ForgetAgent(node), 3));
             }
         }
 
@@ -188,24 +192,28 @@ impl<R: Rules> QueueMarket<R> {
         if number.is_multiple_of(3) {
             terms.needs = SKILL;
         }
-        if number % 7 >= 5 {
-            // The ledger refuses a dependency on a task that has ended without a result.
-            let alive =
-                ledger.tasks().filter(|(_, record)| !record.phase.is_terminal() || record.result.is_some());
-            terms =
-                terms.after(alive.map(|(earlier, _)| earlier).filter(|earlier| earlier.get() + 2 >= number));
-        }
         if self.shares_things {
             terms.touches = things_of(task);
         }
-        terms
+
+        // The chains form a diamond: tasks 4 and 5 wait for task 3, and task 6 waits for both of them.
+        let earlier = match number % 7 {
+            4 => number - 1..number,
+            5 => number - 2..number - 1,
+            6 => number - 2..number,
+            _ => return terms,
+        };
+        // The ledger refuses a dependency on a task that has ended without a result.
+        let alive =
+            ledger.tasks().filter(|(_, record)| !record.phase.is_terminal() || record.result.is_some());
+        terms.after(alive.map(|(other, _)| other).filter(|other| earlier.contains(&other.get())))
     }
 }
 
 /// The observer, if the manager has just completed a step.
 fn after_manager_step<S: Scenario<History = QueueHistory>>(state: &StateOf<S>) -> Option<&Observer> {
     let seen = &state.history.queue;
-    (seen.has_news && state.paused_node().is_none()).then_some(seen)
+    (seen.has_news && seen.has_read_disk && state.paused_node().is_none()).then_some(seen)
 }
 
 fn join(node: NodeId) -> manager::Input {

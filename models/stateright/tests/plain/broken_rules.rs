@@ -35,6 +35,12 @@ pub(crate) enum Mutant {
     /// Only the contractors that have failed at a task back off.
     BackoffIsNotShared,
     FloorPassesOpenTask,
+    /// Contractors never hear of the forgotten tasks above the floor.
+    GapsAreNotTold,
+    /// The last task of a chain keeps all earlier ones in the ledger.
+    NeverDetaches,
+    /// The manager forgets the account of a task's latest winner.
+    ForgetsNamedAccount,
     /// The manager tells a contractor that it is not paid for a forgotten task.
     ForgottenMeansUnpaid,
 }
@@ -115,6 +121,18 @@ impl Rules for Mutant {
 
     fn holds_floor(&self, phase: Phase) -> bool {
         *self != Self::FloorPassesOpenTask && Published.holds_floor(phase)
+    }
+
+    fn tells_gaps(&self) -> bool {
+        *self != Self::GapsAreNotTold && Published.tells_gaps()
+    }
+
+    fn detaches(&self, has_dependencies: bool) -> bool {
+        *self != Self::NeverDetaches && Published.detaches(has_dependencies)
+    }
+
+    fn keeps_account(&self, is_named: bool) -> bool {
+        *self != Self::ForgetsNamedAccount && Published.keeps_account(is_named)
     }
 
     fn ack_without_record(&self) -> Ack {

@@ -1,7 +1,7 @@
 //! The random runs of the queue keep the manager's promises, and catch a mutant of each one.
 
-use althing::contract_net::participant::{Participant, Timer};
-use althing::contract_net::{Published, manager};
+use althing::contract_net::participant::{Input, Participant, Timer};
+use althing::contract_net::{Message, Published, TaskId, manager};
 use althing::{Event, Op};
 use althing_stateright::check::{Failure, fuzz, sample};
 use althing_stateright::clusters;
@@ -43,7 +43,10 @@ fn random_runs_catch_each_broken_rule_of_the_queue() {
         (Mutant::FailuresIgnored, FEWEST_FAILURES_FIRST),
         (Mutant::BackoffIsNotShared, BACKOFFS_HOLD),
         (Mutant::FloorPassesOpenTask, FLOOR_IS_TRUE),
+        (Mutant::GapsAreNotTold, FLOOR_IS_TRUE),
         (Mutant::ForgetsWhileStopping, FORGETS_IN_TIME),
+        (Mutant::NeverDetaches, FORGETS_IN_TIME),
+        (Mutant::ForgetsNamedAccount, FORGETS_IN_TIME),
         (Mutant::ForgottenMeansUnpaid, ACKS_ARE_TRUE),
     ] {
         assert_caught(invariant, select(clusters::queue(mutant)));
@@ -62,10 +65,36 @@ fn random_runs_catch_a_wait_that_never_doubles() {
         ops
     }
 
-    // `with_bug` cannot tell an invariant that a step has paused halfway. Without crashes, no step does.
-    let mut systems = clusters::queue(Published);
-    systems.retain(|system| system.max_crashes == 0);
-    assert_violates(RECALLS_WAIT, select(systems), never_doubles);
+    assert_violates(RECALLS_WAIT, without_crashes(), never_doubles);
+}
+
+#[test]
+fn random_runs_catch_a_gap_that_passes_an_open_task() {
+    fn sends_wider_gap(node: &mut Participant, event: Event<Participant>) -> Vec<Op<Participant>> {
+        let mut ops = bugs::real_step(node, event);
+
+        // The true gap is sent too, so only the false one can violate the invariant.
+        if let Some(&Op::Send { to, message: Message::Gap { start, end } }) = ops.last() {
+            let start = TaskId::new(start.get() - 1);
+            ops.insert(ops.len() - 1, Op::Send { to, message: Message::Gap { start, end } });
+        }
+        ops
+    }
+
+    assert_violates(FLOOR_IS_TRUE, without_crashes(), sends_wider_gap);
+}
+
+#[test]
+fn random_runs_catch_a_sync_for_each_forgotten_task() {
+    fn forgets_one_by_one(node: &mut Participant, event: Event<Participant>) -> Vec<Op<Participant>> {
+        let Event::Input(Input::Manager(manager::Input::ForgetAll(tasks))) = event else {
+            return bugs::real_step(node, event);
+        };
+        let forget = |task| bugs::real_step(node, Event::Input(manager::Input::Forget(task).into()));
+        tasks.into_iter().flat_map(forget).collect()
+    }
+
+    assert_violates(FORGETS_IN_TIME, without_crashes(), forgets_one_by_one);
 }
 
 #[test]
@@ -75,4 +104,11 @@ fn a_sample_fails_if_no_run_reaches_a_witness() {
 
     let unreached = Failure::Unreached { property: "a task waits for a recall" };
     assert_eq!(sample(&[without_tasks], 0..3), Err(unreached));
+}
+
+/// `with_bug` cannot tell an invariant that a step has paused halfway. Without crashes, no step does.
+fn without_crashes() -> impl Strategy<Value = System<QueueMarket<Published>>> {
+    let mut systems = clusters::queue(Published);
+    systems.retain(|system| system.max_crashes == 0);
+    select(systems)
 }

@@ -2,6 +2,8 @@
 //!
 //! An observer cannot know everything, such as whether a late answer has counted. In doubt, each function here favours the manager.
 
+use std::ops::Range;
+
 use althing::NodeId;
 use althing::contract_net::manager::Timer;
 use althing::contract_net::{Phase, TaskId, Terms};
@@ -76,6 +78,21 @@ impl Observer {
     pub(super) fn lowest_awardable_task(&self) -> TaskId {
         let oldest = self.ledger.tasks().map(|(task, _)| task).find(|task| !self.has_ended(*task));
         oldest.map_or(self.first_new_task, |task| task.min(self.first_new_task))
+    }
+
+    /// The runs of forgotten tasks above the floor, in ascending order.
+    pub(super) fn gaps(&self) -> Vec<Range<TaskId>> {
+        let mut bounds: Vec<_> = self.ledger.tasks().map(|(task, _)| task).collect();
+        bounds.retain(|task| (self.floor..self.first_new_task).contains(task));
+        bounds.push(self.first_new_task);
+
+        let between = bounds.array_windows().map(|&[below, above]| TaskId::new(below.get() + 1)..above);
+        between.filter(|gap| !gap.is_empty()).collect()
+    }
+
+    /// Whether the latest award of a task in the ledger is this contractor's.
+    pub(super) fn is_named(&self, node: NodeId) -> bool {
+        self.ledger.tasks().any(|(_, record)| record.award.is_some_and(|award| award.agent.node() == node))
     }
 
     pub(super) fn members(&self) -> impl Iterator<Item = NodeId> {

@@ -1,5 +1,7 @@
 //! What the [manager's documentation](althing::contract_net::manager#the-queue) promises. Each promise must hold after each of its steps.
 
+use std::ops::Range;
+
 use althing::NodeId;
 use althing::contract_net::ledger::{Event as Change, UnallocatedReason};
 use althing::contract_net::manager::Timer;
@@ -26,9 +28,11 @@ pub const FEWEST_FAILURES_FIRST: &str = "the contractor with the fewest failures
 pub const BACKOFFS_HOLD: &str = "backoffs hold";
 /// A contractor that has passed is asked again only after a wait, and each wait is twice as long as the last.
 pub const RECALLS_WAIT: &str = "recalls wait longer each time";
-/// The floor passes no task that may still be awarded. It reaches each winner, and all members once the ledger is empty.
+/// Neither the floor nor a gap passes a task that may still be awarded. The floor reaches each winner, and all members once the
+/// ledger is empty. Each winner also hears of one gap, and the gaps take turns.
 pub const FLOOR_IS_TRUE: &str = "the floor is true and reaches the contractors";
-/// The manager forgets a task on request, as soon as it keeps no things and no task depends on it.
+/// The manager forgets a task on request, as soon as it keeps no things and the host has asked to forget its direct dependents.
+/// Each step that forgets costs one sync. A former member's account is forgotten on request, unless a task's latest award names it.
 pub const FORGETS_IN_TIME: &str = "tasks are forgotten neither early nor late";
 /// A contractor is never told something false about its payment.
 pub const ACKS_ARE_TRUE: &str = "acknowledgements are true";
@@ -45,7 +49,9 @@ pub(super) fn all<S: Scenario<History = QueueHistory>>() -> Vec<Property<System<
         always(FEWEST_FAILURES_FIRST, |_, state| holds::<S>(state, fewest_failures_first)),
         always(BACKOFFS_HOLD, |_, state| holds::<S>(state, backoffs_hold)),
         always(RECALLS_WAIT, |_, state| holds::<S>(state, recalls_wait)),
-        always(FLOOR_IS_TRUE, |_, state| holds::<S>(state, floor_is_true)),
+        always(FLOOR_IS_TRUE, |_, state| {
+            holds::<S>(state, |seen| floor_is_true(seen) && gaps_are_true(seen))
+        }),
         always(FORGETS_IN_TIME, |_, state| holds::<S>(state, forgets_in_time)),
         always(ACKS_ARE_TRUE, |_, state| holds::<S>(state, acks_are_true)),
     ]
@@ -186,11 +192,36 @@ fn floor_is_true(seen: &Observer) -> bool {
         && (!has_emptied_ledger || seen.members().all(is_told))
 }
 
-fn forgets_in_time(seen: &Observer) -> bool {
-    let is_needed = |task| seen.is_stopping(task) || seen.ledger.dependents(task).next().is_some();
+fn gaps_are_true(seen: &Observer) -> bool {
+    let sent = || {
+        seen.step.sent.iter().filter_map(|&(to, message)| match message {
+            Message::Gap { start, end } => Some((to, start..end)),
+            _ => None,
+        })
+    };
+    let is_final = |gap: Range<TaskId>| {
+        gap.end <= seen.first_new_task
+            && seen.ledger.tasks().all(|(task, _)| !gap.contains(&task) || seen.has_ended(task))
+    };
+    // A member hears of the next lower gap each time, and of the highest after the lowest.
+    let is_told = |node| {
+        let gaps = seen.gaps();
+        let lower = gaps.iter().rfind(|gap| seen.step.previous_gap.is_some_and(|start| gap.start < start));
+        lower.or(gaps.last()).is_none_or(|next| sent().any(|(to, gap)| to == node && gap == *next))
+    };
 
-    seen.forgotten().all(|task| seen.to_forget.contains(&task) && !is_needed(task))
-        && seen.ledger.tasks().all(|(task, _)| !seen.to_forget.contains(&task) || is_needed(task))
+    sent().all(|(_, gap)| is_final(gap)) && seen.award().is_none_or(|(winner, _)| is_told(winner))
+}
+
+fn forgets_in_time(seen: &Observer) -> bool {
+    let is_requested = |task| seen.to_forget.contains(&task);
+    let is_needed = |task| seen.is_stopping(task) || !seen.ledger.dependents(task).all(is_requested);
+    let has_account = |node: NodeId| seen.ledger.agent(node.into()).is_some();
+
+    seen.forgotten().all(|task| is_requested(task) && !is_needed(task) && seen.step.syncs == 1)
+        && seen.detached().all(is_requested)
+        && seen.ledger.tasks().all(|(task, _)| !is_requested(task) || is_needed(task))
+        && seen.step.agent_to_forget.is_none_or(|node| has_account(node) == seen.is_named(node))
 }
 
 fn acks_are_true(seen: &Observer) -> bool {
@@ -228,6 +259,14 @@ impl Observer {
     pub(super) fn forgotten(&self) -> impl Iterator<Item = TaskId> {
         self.step.changes.iter().filter_map(|change| match change {
             Change::Forgotten { task } => Some(*task),
+            _ => None,
+        })
+    }
+
+    /// The tasks that have let go of their dependencies.
+    pub(super) fn detached(&self) -> impl Iterator<Item = TaskId> {
+        self.step.changes.iter().filter_map(|change| match change {
+            Change::Detached { task } => Some(*task),
             _ => None,
         })
     }

@@ -23,7 +23,7 @@ pub(super) struct Observer {
     pub(super) ledger: Ledger,
     /// One for each task in `ledger` that is open for bids.
     pub(super) auctions: BTreeMap<TaskId, Auction>,
-    /// For each task, the holders of the awards that have ended without a result.
+    /// For each task, the holders of the awards that have ended without a result. `MANAGER` stands in for forgotten ones.
     pub(super) failures: BTreeMap<TaskId, Vec<NodeId>>,
     /// The members that have missed a bid deadline.
     pub(super) silences: BTreeMap<NodeId, Silence>,
@@ -35,10 +35,13 @@ pub(super) struct Observer {
     pub(super) first_new_task: TaskId,
     /// The lowest task that could still be awarded when the manager last forgot one, or started.
     pub(super) floor: TaskId,
+    /// The start of the latest gap that each member was told of.
+    last_gaps: BTreeMap<NodeId, TaskId>,
     pub(super) step: Step,
     /// Whether the latest step was the manager's. Otherwise there is nothing new to judge.
     pub(super) has_news: bool,
-    has_read_disk: bool,
+    /// Until a restarted manager's first operation, `ledger` may lack the last writes before the crash.
+    pub(super) has_read_disk: bool,
     last_place: u64,
 }
 
@@ -83,6 +86,11 @@ pub(super) struct Step {
     pub(super) expired: Option<Timer>,
     /// The timers that have run throughout the step.
     pub(super) uninterrupted: BTreeSet<Timer>,
+    /// The contractor whose account the host has asked to forget.
+    pub(super) agent_to_forget: Option<NodeId>,
+    /// If a contractor was told of a gap, the start of the one that it was told of before.
+    pub(super) previous_gap: Option<TaskId>,
+    pub(super) syncs: usize,
     pub(super) changes: Vec<Change>,
     pub(super) sent: Vec<(NodeId, Message)>,
 }
@@ -106,6 +114,12 @@ impl Observer {
             Event::Timer(participant::Timer::Manager(timer)) => self.expire(timer),
             Event::Input(Input::Manager(manager::Input::Forget(task))) => {
                 self.to_forget.insert(task);
+            }
+            Event::Input(Input::Manager(manager::Input::ForgetAll(ref tasks))) => {
+                self.to_forget.extend(tasks)
+            }
+            Event::Input(Input::Manager(manager::Input::ForgetAgent(node))) => {
+                self.step.agent_to_forget = Some(node);
             }
             _ => {}
         }
@@ -185,6 +199,7 @@ impl Observer {
         }
 
         match *op {
+            Op::Sync => self.step.syncs += 1,
             Op::Send { to, message } => self.send(to, message),
             Op::Arm(participant::Timer::Manager(timer)) => {
                 self.timers.insert(timer);
@@ -202,6 +217,10 @@ impl Observer {
 
     fn send(&mut self, to: NodeId, message: Message) {
         self.step.sent.push((to, message));
+
+        if let Message::Gap { start, .. } = message {
+            self.step.previous_gap = self.last_gaps.insert(to, start);
+        }
 
         // A recall leaves the pass in force.
         if let Message::Announce { task, .. } = message
@@ -264,6 +283,10 @@ impl Observer {
                 let failures = self.failures.entry(task).or_default();
                 let auction = self.auctions.get_mut(&task).expect("a release begins a round");
 
+                for failed in failures.iter_mut().filter(|node| disk.agent((**node).into()).is_none()) {
+                    *failed = MANAGER;
+                }
+
                 auction.backoff = Some(doublings(failures.len()));
                 failures.push(tenure.agent.node());
                 if cause == ReleaseReason::Expired {
@@ -279,6 +302,7 @@ impl Observer {
             }
             Change::Left { agent } => {
                 self.silences.remove(&agent.node());
+                self.last_gaps.remove(&agent.node());
                 self.end_recall_wait(agent.node());
                 for auction in self.auctions.values_mut() {
                     auction.answers.remove(&agent.node());

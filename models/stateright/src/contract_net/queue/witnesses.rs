@@ -1,5 +1,6 @@
 //! Situations that some run must reach. Without them, an invariant of the queue could hold only because too little happens.
 
+use althing::contract_net::ledger::Event as Change;
 use althing::contract_net::manager::Timer;
 use althing::contract_net::{Ack, Message};
 use stateright::Property;
@@ -8,7 +9,7 @@ use super::QueueHistory;
 use super::observer::{Answer, FRONT, Observer};
 use crate::system::{Scenario, StateOf, System};
 
-/// One witness for each invariant, in the same order.
+/// At least one witness for each invariant, in the same order.
 pub(super) fn all<S: Scenario<History = QueueHistory>>() -> Vec<Property<System<S>>> {
     let sometimes = Property::<System<S>>::sometimes;
 
@@ -22,7 +23,12 @@ pub(super) fn all<S: Scenario<History = QueueHistory>>() -> Vec<Property<System<
         sometimes("the whole team backs off", |_, state| is_seen::<S>(state, team_backs_off)),
         sometimes("the wait before a recall doubles", |_, state| is_seen::<S>(state, doubles_recall_wait)),
         sometimes("an open task holds the floor down", |_, state| is_seen::<S>(state, holds_floor_down)),
+        sometimes("a winner hears of one of several gaps", |_, state| is_seen::<S>(state, rotates_gaps)),
         sometimes("a task waits to be forgotten", |_, state| is_seen::<S>(state, delays_forgetting)),
+        sometimes("a chain is cut", |_, state| is_seen::<S>(state, cuts_chain)),
+        sometimes("several tasks are forgotten at once", |_, state| is_seen::<S>(state, forgets_several)),
+        sometimes("an award keeps an account", |_, state| is_seen::<S>(state, keeps_account)),
+        sometimes("an account is forgotten", |_, state| is_seen::<S>(state, forgets_account)),
         sometimes("a forgotten task is reported", |_, state| is_seen::<S>(state, acks_forgotten_task)),
     ]
 }
@@ -69,8 +75,28 @@ fn holds_floor_down(seen: &Observer) -> bool {
     seen.award().is_some() && seen.floor < seen.first_new_task
 }
 
+fn rotates_gaps(seen: &Observer) -> bool {
+    seen.step.previous_gap.is_some() && seen.gaps().len() > 1
+}
+
 fn delays_forgetting(seen: &Observer) -> bool {
     seen.to_forget.iter().any(|task| seen.ledger.task(*task).is_some())
+}
+
+fn cuts_chain(seen: &Observer) -> bool {
+    seen.detached().next().is_some() && seen.forgotten().next().is_some()
+}
+
+fn forgets_several(seen: &Observer) -> bool {
+    seen.forgotten().count() > 1
+}
+
+fn keeps_account(seen: &Observer) -> bool {
+    seen.step.agent_to_forget.is_some_and(|node| seen.is_named(node))
+}
+
+fn forgets_account(seen: &Observer) -> bool {
+    matches!(seen.step.changes[..], [Change::AgentForgotten { .. }])
 }
 
 fn acks_forgotten_task(seen: &Observer) -> bool {

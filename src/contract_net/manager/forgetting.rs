@@ -54,7 +54,8 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         }
     }
 
-    /// Removes the task. If it must stay, removes its dependencies, or the last task of an endless chain would keep all earlier ones.
+    /// Removes the task. If it must stay, clears its list of dependencies. Otherwise the last task of an endless chain would keep
+    /// all earlier ones.
     fn forget_or_detach(
         &mut self,
         task: TaskId,

@@ -9,8 +9,8 @@
 //!               floor  gap     gap
 //! ```
 //!
-//! A message has room for one gap. So each award brings its winner the next lower gap, and the highest follows the lowest. Lost
-//! messages are therefore made up for, and a contractor's disk is never much larger than the ledger.
+//! A message has room for one gap. With each award, the winner hears of the gap below the one that it has heard of last, or of the
+//! highest gap if none is lower. So a lost message is repeated later, and a contractor's disk is never much larger than the ledger.
 
 use alloc::collections::BTreeMap;
 use core::ops::Range;

@@ -39,7 +39,8 @@ pub(super) struct Refusals {
     timer: u64,
 }
 
-/// For each count of refusals, the latest timer before a recovery that resets this count. So a recovery visits no job.
+/// Resets the refusals of many jobs without visiting them. Entry n is the number of the newest timer at the latest recovery that
+/// applies to n refusals. A job with n refusals counts as having none if its own timer is no newer.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Recoveries([u64; MAX_DOUBLINGS as usize + 1]);
 

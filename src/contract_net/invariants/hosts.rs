@@ -122,7 +122,17 @@ where
     fn observe(&mut self, step: &Step<'_, Participant<A, R>>) {
         let Some(contractor) = step.before.contractor() else { return };
         let agent = AgentId::from(step.node);
-        self.ends(agent, contractor.config().manager(), &step.cause);
+
+        // A message about a dropped task ends no bid. A search may skip its refusal, so the record must not depend on it.
+        let is_refused = matches!(
+            step.cause,
+            Cause::Event(Event::Message { message, .. })
+                if message.task() < contractor.promises().floor_of(message.task()) && step.before == step.after
+        );
+        if !is_refused {
+            self.ends(agent, contractor.config().manager(), &step.cause);
+        }
+
         for op in step.performed {
             match op {
                 Op::Write(Write::Contractor(Promised::Hold { task, .. })) => {

@@ -62,6 +62,11 @@ const OMISSIONS: &[(&[&str], &str, &str)] = &[
     ),
     (
         &["contract-net"],
+        CRASH_IN_PROLOGUE,
+        "the prologue only skips to a gap; in `two-tasks-one-contractor`, a crash can interrupt such awards",
+    ),
+    (
+        &["contract-net"],
         "each message of the prologue arrived once",
         "the prologue only gives a contractor an old result, whose report it repeats",
     ),

@@ -1,5 +1,7 @@
 //! The properties of the contract net: invariants, witnesses, and recovery once faults end.
 
+use std::ops::Range;
+
 use althing::contract_net::invariants::{self, Chronicle};
 use althing::contract_net::ledger::{Phase, ReleaseReason, UnallocatedReason};
 use althing::contract_net::participant::{Input, Participant, Timer};
@@ -9,6 +11,7 @@ use althing::observe::{History, Step};
 
 use althing_check::{Cluster, Recovery, Scene};
 
+use super::forgetting::{self, Forgetting};
 use super::queueing::{self, Queueing};
 use super::{Bids, Bounds, MANAGER, MAX_DOUBLINGS, MAX_ROUNDS, MAX_TASKS, Node, RESULT, new_ledger, tasks};
 
@@ -22,12 +25,14 @@ pub struct Past {
     pub chronicle: Chronicle,
     /// The manager's queue.
     pub queue: Queueing,
+    forgetting: Forgetting,
 }
 
 impl<R: Rules> History<Node<R>> for Past {
     fn observe(&mut self, step: &Step<'_, Node<R>>) {
         self.chronicle.observe(step);
         self.queue.observe(step);
+        self.forgetting.observe(step);
     }
 }
 
@@ -68,7 +73,7 @@ pub(crate) fn is_sound<R: Rules>(node: &Node<R>) -> bool {
     invariants::sound(node) && invariants::within_slots(node)
 }
 
-pub(super) fn invariants<R: Rules>(mut cluster: Model<R>) -> Model<R> {
+pub(super) fn invariants<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
     for (name, holds) in OF_PAST {
         cluster = cluster.always(name, move |view| holds(&view.history().chronicle));
     }
@@ -79,17 +84,18 @@ pub(super) fn invariants<R: Rules>(mut cluster: Model<R>) -> Model<R> {
         cluster = cluster.each_step(name, holds);
     }
     cluster
-        .each_step("FloorIsFinal", invariants::floor_is_final)
+        .each_step("FloorIsFinal", |step| invariants::floor_is_final(step) && forgetting::tells_winners(step))
         .each_step("DropsOnlySettled", invariants::drops_only_settled)
         .always("PaidOnce", |view| invariants::paid_once(view.machines(), &view.history().chronicle))
         .always("DependenciesFirst", |view| {
             invariants::dependencies_first(view.machines(), &view.history().chronicle)
+                && view.history().forgetting.keeps_only_needed_tasks()
         })
         .each_node("Sound", |node| is_sound(&node.machine))
         .each_node("CompareAndSet", |node| invariants::compare_and_set(&node.machine))
         .each_node("TimersRun", |node| invariants::timers_run(&node.machine, &node.timers))
         .each_node("ResumesOnce", |node| node.disk.promises.iter().all(|(_, promise)| promise.start <= 1))
-        .recoverable("Recoverability", recovery())
+        .recoverable("Recoverability", recovery(bounds))
 }
 
 /// Adds the witnesses: situations that must occur within these bounds. Otherwise, an invariant might hold only because
@@ -164,7 +170,8 @@ fn queue<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
             auctions(view).any(|auction| !auction.is_running() && auction.backoff().is_none())
         });
     }
-    if bounds.open_at_once() > 1 {
+    // The prologue of a gap has awarded all tasks but one.
+    if bounds.open_at_once() > 1 && !bounds.gap {
         cluster = cluster.sometimes("an older task has its turn", |view| view.history().queue.has_rivals());
     }
 
@@ -230,35 +237,67 @@ fn floors<R: Rules>(mut cluster: Model<R>, bounds: &Bounds) -> Model<R> {
         return cluster;
     }
 
-    cluster = cluster.sometimes("a floor is sent above a promise that is not settled", |view| {
-        let promises =
-            || view.machines().filter_map(Participant::contractor).flat_map(|node| node.promises().iter());
-        sent_floors(view).any(|floor| promises().any(|(task, promise)| task < floor && !promise.settled))
-    });
+    if bounds.gap {
+        cluster = cluster.sometimes("a gap is sent around a promise that is not settled", |view| {
+            sent_gaps(view).any(|gap| unsettled(view).any(|task| gap.contains(&task)))
+        });
+    } else {
+        cluster = cluster.sometimes("a floor is sent above a promise that is not settled", |view| {
+            sent_floors(view).any(|floor| unsettled(view).any(|task| task < floor))
+        });
+    }
     cluster = cluster.sometimes("a contractor that was paid is told that its task is forgotten", |view| {
         view.messages().any(|message| {
             let Message::ReportAck { task, epoch, ack: Ack::Forgotten } = *message else { return false };
             view.history().chronicle.accepted(task).is_some_and(|tenure| tenure.epoch == epoch)
         })
     });
-    if bounds.outlives_floor() {
+    if bounds.outlives_floor() && bounds.gap {
+        cluster = cluster.sometimes("an old announcement, award and grant are in a stored gap", |view| {
+            let mut contractors = view.machines().filter_map(Participant::contractor);
+            contractors.any(|contractor| has_old_award(view, |task| forgetting::is_in_gap(contractor, task)))
+        });
+    } else if bounds.outlives_floor() {
         cluster = cluster.sometimes("an old announcement, award and grant are below the floor", |view| {
             let contractors = view.machines().filter_map(Participant::contractor);
             let floor = contractors.map(|contractor| contractor.promises().floor()).max();
-            let old = || view.messages().filter(|message| Some(message.task()) < floor);
-
-            old().any(|message| matches!(message, Message::Announce { .. }))
-                && old().any(|message| matches!(message, Message::Award { .. }))
-                && old().any(|message| matches!(message, Message::Go { .. }))
+            has_old_award(view, |task| Some(task) < floor)
         });
     }
     if bounds.open_at_once() > 1 && bounds.capacity > 1 && !bounds.touches {
-        cluster = cluster.sometimes("an older task holds the floor down", |view| {
-            sent_floors(view)
-                .any(|floor| phase(view, floor) == Some(Phase::Awarded) && floor == TaskId::new(1))
+        cluster = cluster.sometimes("an older task holds the floor down, so a gap is sent", |view| {
+            let is_held = |floor| phase(view, floor) == Some(Phase::Awarded) && floor == TaskId::new(1);
+            sent_floors(view).any(is_held) && sent_gaps(view).next().is_some()
+        });
+    } else if bounds.chain && bounds.tasks == MAX_TASKS && !bounds.last_waits {
+        cluster = cluster.sometimes("a chain's first task is forgotten while its last is awarded", |view| {
+            let phases = [1, 2, 3].map(|number| phase(view, TaskId::new(number)));
+            phases == [None, Some(Phase::Done), Some(Phase::Awarded)]
         });
     }
     cluster
+}
+
+/// Whether the network has an announcement, an award and a grant for these tasks.
+fn has_old_award<R: Rules>(view: &Look<'_, R>, is_dropped: impl Fn(TaskId) -> bool) -> bool {
+    let old = || view.messages().filter(|message| is_dropped(message.task()));
+
+    old().any(|message| matches!(message, Message::Announce { .. }))
+        && old().any(|message| matches!(message, Message::Award { .. }))
+        && old().any(|message| matches!(message, Message::Go { .. }))
+}
+
+fn unsettled<'a, R: Rules>(view: &Look<'a, R>) -> impl Iterator<Item = TaskId> + use<'a, R> {
+    let contractors = view.machines().filter_map(Participant::contractor);
+    let promises = contractors.flat_map(|contractor| contractor.promises().iter());
+    promises.filter(|(_, promise)| !promise.settled).map(|(task, _)| task)
+}
+
+fn sent_gaps<'a, R: Rules>(view: &Look<'a, R>) -> impl Iterator<Item = Range<TaskId>> + use<'a, R> {
+    view.messages().filter_map(|message| {
+        let Message::Gap { start, end } = *message else { return None };
+        Some(start..end)
+    })
 }
 
 fn sent_floors<'a, R: Rules>(view: &Look<'a, R>) -> impl Iterator<Item = TaskId> + use<'a, R> {
@@ -311,13 +350,13 @@ fn phase<R: Rules>(view: &Look<'_, R>, task: TaskId) -> Option<Phase> {
 /// Once faults end, all contractors bid and finish their work, and lost messages are sent again, until every
 /// task has ended. No lease expires: a task that is stuck would then just run out of rounds, which counts as
 /// an end.
-fn recovery<R: Rules>() -> Recovery<Node<R>> {
+fn recovery<R: Rules>(bounds: &Bounds) -> Recovery<Node<R>> {
     Recovery {
         // Each task may have to wait for the one before, and then ends within its own rounds.
         rounds: (MAX_TASKS * (MAX_ROUNDS + 2)) as usize,
         schedule: |_, nodes| schedule(nodes),
         answers: answer,
-        goal: has_ended,
+        goal: if bounds.forgets_agents() { has_ended_except_at_strangers } else { has_ended },
     }
 }
 
@@ -370,4 +409,15 @@ fn has_ended<R: Rules>(nodes: &[&Node<R>]) -> bool {
         }
     };
     nodes.iter().all(ended)
+}
+
+/// The manager does not answer a contractor whose account it has forgotten. So that one repeats its claim or report until it joins again.
+fn has_ended_except_at_strangers<R: Rules>(nodes: &[&Node<R>]) -> bool {
+    let Some(manager) = nodes.iter().find_map(|node| node.manager()) else { return false };
+    let is_known = |node: &&Node<R>| {
+        node.contractor().is_none_or(|contractor| manager.ledger().agent(contractor.id().into()).is_some())
+    };
+
+    let known: Vec<_> = nodes.iter().copied().filter(is_known).collect();
+    has_ended(&known)
 }

@@ -33,6 +33,8 @@ pub struct Queueing {
     open: Vec<Open>,
     /// How many awards of a task that has not ended were taken back from each contractor.
     failures: BTreeMap<(TaskId, NodeId), u32>,
+    /// The failures at such a task that count against no contractor any more, because their contractors are forgotten.
+    former_failures: BTreeMap<TaskId, u32>,
     broken: Broken,
 }
 
@@ -158,6 +160,7 @@ impl Queueing {
         let open = ledger.tasks().filter(|(_, known)| known.phase == Phase::Bidding);
         self.failures =
             open.filter_map(|(task, known)| Some(((task, known.award?.agent.node()), 1))).collect();
+        self.former_failures.clear();
         self.open.clear();
     }
 
@@ -180,6 +183,7 @@ impl Queueing {
                 self.broken.waiting_is_free |= !self.is_unwanted(task, step.before);
             }
             Command::Release { task, tenure, cause } => {
+                self.drop_forgotten_agents(task, step.before.ledger());
                 *self.failures.entry((task, tenure.agent.node())).or_default() += 1;
                 released.insert(task, cause);
             }
@@ -194,10 +198,21 @@ impl Queueing {
         }
     }
 
+    /// From the task's next failure on, a forgotten contractor is like a new one if it joins again.
+    fn drop_forgotten_agents(&mut self, task: TaskId, ledger: &Ledger) {
+        let forgotten = self
+            .failures
+            .extract_if(.., |(failed, node), _| *failed == task && ledger.agent((*node).into()).is_none());
+        for (_, count) in forgotten {
+            *self.former_failures.entry(task).or_default() += count;
+        }
+    }
+
     /// Drops the rounds that have ended, and puts new ones at the end, or at the front if a lease has expired.
     fn follow_rounds(&mut self, ledger: &Ledger, released: &BTreeMap<TaskId, ReleaseReason>) {
-        self.failures
-            .retain(|(task, _), _| ledger.task(*task).is_some_and(|known| !known.phase.is_terminal()));
+        let goes_on = |task| ledger.task(task).is_some_and(|known| !known.phase.is_terminal());
+        self.failures.retain(|(task, _), _| goes_on(*task));
+        self.former_failures.retain(|task, _| goes_on(*task));
         self.open.retain(|open| {
             ledger
                 .task(open.task)
@@ -259,7 +274,8 @@ impl Queueing {
     }
 
     fn all_failures(&self, task: TaskId) -> u32 {
-        self.failures.iter().filter(|((failed, _), _)| *failed == task).map(|(_, count)| count).sum()
+        let of_task = self.failures.iter().filter(|((failed, _), _)| *failed == task);
+        of_task.map(|(_, count)| count).chain(self.former_failures.get(&task)).sum()
     }
 }
 

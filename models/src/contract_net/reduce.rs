@@ -1,8 +1,8 @@
 //! Dead messages: those that can no longer change anything, so that the checker may forget them.
 //!
 //! Claims and reports are never dead, because even stale ones are answered. Announcements are dead only below
-//! the floor: a contractor whose bid has expired, or was lost in a crash, is asked again by a late announcement
-//! of any round.
+//! the floor or in a gap: a contractor whose bid has expired, or was lost in a crash, is asked again by a late
+//! announcement of any round.
 
 use althing::contract_net::award::Pricing;
 use althing::contract_net::contractor::Contractor;
@@ -61,9 +61,10 @@ fn is_over(round: Round, task: &Task) -> bool {
 
 fn is_dead_to_contractor<R: Rules>(message: &Message, contractor: &Contractor<R>) -> bool {
     let fence = contractor.promises().fence(message.task());
-    let floor = contractor.promises().floor();
+    let floor = contractor.promises().floor_of(message.task());
     match *message {
-        Message::Floor { task } => task <= floor,
+        // A floor in a gap may still drop the promises below that gap.
+        Message::Floor { task } => task <= contractor.promises().floor(),
         Message::Gap { end, .. } => end <= floor,
         _ if message.task() < floor => true,
         // The latest award is not dead: the contractor answers it with its decline or report.

@@ -70,7 +70,8 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     (
         "DependenciesFirst",
         "A task is not announced, awarded or started until all its dependencies are done; if one of them \
-         is cancelled or given up, the task ends too.",
+         is cancelled or given up, the task ends too; and once the host has asked to forget a task, that \
+         task no longer keeps its dependencies in the ledger.",
     ),
     ("TellsEnds", "The manager tells its application whenever a task is done, cancelled or given up."),
     (
@@ -91,7 +92,7 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     (
         "Sound",
         "Each node's state is consistent: the manager's auctions, leases and load counts match its ledger, \
-         and a contractor's work matches its stored awards and fits its capacity.",
+         each task's latest winner has an account, and a contractor's work matches its stored awards and fits its capacity.",
     ),
     (
         "AwardFits",
@@ -134,7 +135,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "FloorIsFinal",
         "The manager lets contractors drop their promises only for tasks that have ended on its disk and \
-         cannot be created again.",
+         cannot be created again, and with each award it tells the winner of the forgotten tasks, by its \
+         floor and a gap.",
     ),
     ("DropsOnlySettled", "A contractor drops a promise only if it is settled and its work has stopped."),
     ("ResumesOnce", "After a crash, a contractor resumes its work at most once for each award."),
@@ -142,7 +144,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "Recoverability",
         "From every reachable state, a bounded run without faults or lease expiries ends every task unless \
-         the team is empty, and leaves no contractor with work or an unacknowledged report.",
+         the team is empty, and leaves no contractor with work or an unacknowledged report, except one whose \
+         account is forgotten.",
     ),
     (
         "TasksDone",

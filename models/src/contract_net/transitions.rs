@@ -10,15 +10,18 @@ use althing::machine::Event;
 use althing::observe::{Cause, Step};
 use althing::outbox::Op;
 
+use super::forgetting::is_in_gap;
 use super::{Bounds, Node};
 
 /// Each transition, and the bounds that allow it. A check that allows one but never takes it fails.
 ///
-/// The checker follows at most 64 at once, so the queue and the floor have witnesses instead.
-static TRANSITIONS: [(&str, fn(&Bounds) -> bool); 65] = [
+/// The checker follows at most 64 at once, so the queue and the floor have witnesses instead. No bounds allow both "create" and
+/// "gap: drops promises", or both "leave" and "forget an agent".
+static TRANSITIONS: [(&str, fn(&Bounds) -> bool); 67] = [
     ("create", |b| !b.created),
-    ("join", |b| !b.created),
-    ("leave", |b| b.leaves),
+    ("join", |b| !b.created || b.forgets_agents()),
+    ("leave", |b| b.leaves && !b.forgets),
+    ("forget an agent", |b| b.forgets_agents()),
     ("bid: collected", |b| b.contractors >= 2),
     ("bid: the last, award", |_| true),
     ("bid: too late", |b| b.lossy()),
@@ -56,6 +59,7 @@ static TRANSITIONS: [(&str, fn(&Bounds) -> bool); 65] = [
     ("announcement: bid again", |b| b.lossy()),
     ("announcement: of an earlier round", |b| b.rounds >= 2 && b.lossy()),
     ("floor: drops promises", |b| b.forgets),
+    ("gap: drops promises", |b| b.gap),
     ("bids", |_| true),
     ("passes", |b| b.passes),
     ("bid lapses", |b| b.lapses),
@@ -122,6 +126,11 @@ impl Bounds {
         self.forgets && !self.reduce && self.lossy()
     }
 
+    /// Whether the account of a contractor that has left may be forgotten.
+    pub(super) fn forgets_agents(&self) -> bool {
+        self.forgets && self.leaves
+    }
+
     pub(super) fn failing(&self) -> bool {
         self.failures || self.lost_leases || self.contractor_crashes > 0 && !self.idempotent
     }
@@ -164,10 +173,15 @@ fn of_manager<R: Rules>(
         Cause::Event(Event::Timer(Timer::Manager(timer))) => of_manager_timer(*timer, before, after),
         Cause::Event(Event::Input(Input::Manager(input))) => match input {
             manager::Input::Create { .. } => "create",
+            manager::Input::Join { node, .. } if before.ledger().agent((*node).into()).is_some() => {
+                "join: has an account"
+            }
             manager::Input::Join { .. } => "join",
             manager::Input::Leave(_) => "leave",
             manager::Input::Forget(task) if phase(after, *task).is_some() => "forget: still needed",
-            manager::Input::Forget(_) | manager::Input::ForgetAll(_) => "forget",
+            manager::Input::Forget(_) => "forget",
+            manager::Input::ForgetAll(_) => "forget several",
+            manager::Input::ForgetAgent(_) if before == after => "forget an agent: still needed",
             manager::Input::ForgetAgent(_) => "forget an agent",
             manager::Input::Clear(_) if before == after => "window: nothing to clear",
             manager::Input::Clear(_) => of_window(before, after),
@@ -340,9 +354,12 @@ fn of_order<R: Rules>(
     after: &Contractor<R>,
 ) -> &'static str {
     match message {
-        Message::Floor { .. } | Message::Gap { .. } if before == after => "floor: nothing to drop",
-        Message::Floor { .. } | Message::Gap { .. } => "floor: drops promises",
+        Message::Floor { .. } if before == after => "floor: nothing to drop",
+        Message::Floor { .. } => "floor: drops promises",
+        Message::Gap { .. } if before == after => "gap: not stored",
+        Message::Gap { .. } => "gap: drops promises",
         _ if message.task() < before.promises().floor() => "below the floor",
+        _ if is_in_gap(before, message.task()) => "in a gap",
         Message::Announce { .. } => of_announcement(step),
         Message::Reject { .. } if before == after => "rejected: without a bid",
         Message::Reject { .. } => "rejected",

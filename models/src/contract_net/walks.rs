@@ -3,7 +3,7 @@
 use althing_check::Faults;
 use althing_check::walk::Draw;
 
-use super::{Bounds, ENDLESS_RECALLS, MAX_ROUNDS, MAX_TASKS, liveness};
+use super::{Bounds, ENDLESS_RECALLS, MAX_ROUNDS, MAX_TASKS, gap, liveness};
 use crate::walks::{or_liveness_profile, surroundings, usually};
 
 /// Any number of contractors, tasks and rounds, and hosts that may do anything.
@@ -46,7 +46,9 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         recalls: usually(draw, ENDLESS_RECALLS, 0..=2),
         absences: usually(draw, true, 0..=1),
         new_ledger: draw.one_in(8),
+        gap: draw.one_in(10),
         live_rounds: 0,
     };
+    let drawn = if drawn.gap { gap::with_needed_bounds(drawn) } else { drawn };
     or_liveness_profile(draw, drawn, liveness::PROFILES)
 }

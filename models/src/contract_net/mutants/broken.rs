@@ -72,9 +72,9 @@ pub enum Broken {
     BacksOff,
     /// The floor rises above tasks that have not ended.
     HoldsFloor,
-    /// A contractor handles messages about tasks below its floor.
+    /// A contractor handles messages about tasks below its floor or in a gap.
     IsRemembered,
-    /// A contractor drops every promise below the floor.
+    /// A contractor drops every promise below the floor or in a gap.
     KeepsPromise,
     /// A round ends although a contractor has not answered, or the team is empty.
     WaitsForAbsentNever,
@@ -92,6 +92,12 @@ pub enum Broken {
     LiftEpoch,
     /// A contractor resumes an idempotent task after every crash.
     MayResumeAgain,
+    /// The manager tells contractors only of its floor.
+    TellsGaps,
+    /// A task that must stay keeps its dependencies in the ledger.
+    Detaches,
+    /// An account is forgotten although a task's latest award names it.
+    KeepsAccount,
 }
 
 impl Missing for Broken {
@@ -242,6 +248,18 @@ impl Rules for Broken {
 
     fn holds_floor(&self, phase: Phase) -> bool {
         *self != Self::HoldsFloor && Published.holds_floor(phase)
+    }
+
+    fn tells_gaps(&self) -> bool {
+        *self != Self::TellsGaps && Published.tells_gaps()
+    }
+
+    fn detaches(&self, has_dependencies: bool) -> bool {
+        *self != Self::Detaches && Published.detaches(has_dependencies)
+    }
+
+    fn keeps_account(&self, is_named: bool) -> bool {
+        *self != Self::KeepsAccount && Published.keeps_account(is_named)
     }
 
     fn is_remembered(&self, task: TaskId, floor: TaskId) -> bool {

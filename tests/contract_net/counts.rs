@@ -34,6 +34,7 @@ impl Counts {
     pub(crate) fn add(&mut self, entry: Entry) {
         let count = match entry {
             Entry::Created { .. } | Entry::Joined { .. } | Entry::Left { .. } => return,
+            Entry::Detached { .. } | Entry::AgentForgotten { .. } => return,
             Entry::Forgotten { .. } => &mut self.forgotten,
             Entry::Awarded { .. } => &mut self.awarded,
             Entry::Released { cause: ReleaseReason::Declined, .. } => &mut self.declined,

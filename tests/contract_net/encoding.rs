@@ -64,6 +64,29 @@ fn acknowledgements_and_timers_keep_their_encodings() {
     assert_encodes(&manager::Timer::Recall(node(3), 2), r#"{"recall":[3,2]}"#, &[6, 3, 2]);
 }
 
+/// Journals and peers of later releases read these.
+#[test]
+fn the_values_of_forgetting_keep_their_encodings() {
+    let end = TaskId::new(9);
+    assert_encodes(&Message::Floor { task: TASK }, r#"{"floor":{"task":7}}"#, &[11, 7]);
+    assert_encodes(&Message::Gap { start: TASK, end }, r#"{"gap":{"start":7,"end":9}}"#, &[12, 7, 9]);
+    assert_encodes(&contractor::Write::Floor(TASK), r#"{"floor":7}"#, &[5, 7]);
+    assert_encodes(
+        &contractor::Write::Gap { start: TASK, end },
+        r#"{"gap":{"start":7,"end":9}}"#,
+        &[6, 7, 9],
+    );
+
+    let agent = node(3).into();
+    assert_encodes(&Command::Forget { task: TASK }, r#"{"forget":{"task":7}}"#, &[8, 7]);
+    assert_encodes(&Command::Detach { task: TASK }, r#"{"detach":{"task":7}}"#, &[10, 7]);
+    assert_encodes(&Command::ForgetAgent { agent }, r#"{"forget_agent":{"agent":3}}"#, &[11, 3]);
+
+    assert_encodes(&manager::Input::Forget(TASK), r#"{"forget":7}"#, &[5, 7]);
+    assert_encodes(&manager::Input::ForgetAll([TASK, end].into()), r#"{"forget_all":[7,9]}"#, &[6, 2, 7, 9]);
+    assert_encodes(&manager::Input::ForgetAgent(node(3)), r#"{"forget_agent":3}"#, &[7, 3]);
+}
+
 fn assert_encodes<T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(
     value: &T,
     json: &str,

@@ -49,7 +49,7 @@ impl Random {
         let (task, round, epoch) = (self.task(), Round::new(self.short()), Epoch::new(self.number()));
         let outcome =
             if self.percent(30) { Outcome::Failed } else { Outcome::Done(Digest::new(self.number())) };
-        match self.below(12) {
+        match self.below(13) {
             0 => {
                 let (needs, reserve) = (Capabilities::from_bits(self.below(4)), Money::new(self.number()));
                 let offer = Offer { needs, reserve, pricing: Pricing::AsBid, idempotent: self.percent(50) };
@@ -75,6 +75,7 @@ impl Random {
                 ack: self.one_of([Ack::Accepted, Ack::Stale, Ack::Forgotten]),
             },
             10 => Message::Floor { task },
+            11 => Message::Gap { start: task, end: self.task() },
             _ => Message::Cancel { task, epoch },
         }
     }
@@ -115,7 +116,11 @@ impl Random {
             4 => manager::Input::Leave(node).into(),
             5 => contractor::Input::Bid { task, round, bid: self.bid() }.into(),
             6 => contractor::Input::Finished { task, epoch, result: Digest::new(self.number()) }.into(),
-            7 => manager::Input::Forget(task).into(),
+            7 if self.percent(50) => manager::Input::Forget(task).into(),
+            7 if self.percent(50) => {
+                manager::Input::ForgetAll([task, self.task(), self.task()].into()).into()
+            }
+            7 => manager::Input::ForgetAgent(node).into(),
             _ if self.percent(50) => contractor::Input::Pass { task, round }.into(),
             _ => contractor::Input::Failed { task, epoch }.into(),
         }

@@ -42,6 +42,8 @@ enum Act {
     Accept(TaskId),
     Cancel(TaskId),
     Forget(TaskId),
+    Detach(TaskId),
+    ForgetAgent(AgentId),
     GiveUp(TaskId, Option<u64>),
 }
 
@@ -62,6 +64,8 @@ fn act() -> impl Strategy<Value = Act> {
         3 => task().prop_map(Act::Accept),
         1 => task().prop_map(Act::Cancel),
         2 => task().prop_map(Act::Forget),
+        1 => task().prop_map(Act::Detach),
+        1 => agent().prop_map(Act::ForgetAgent),
         2 => (task(), prop::option::of(0..30_u64)).prop_map(|(task, lowest)| Act::GiveUp(task, lowest)),
     ]
 }
@@ -97,6 +101,8 @@ fn command(ledger: &Ledger, act: Act) -> Command {
         Act::Accept(task) => Command::Accept { task, tenure: tenure(task), result: Digest::new(task.get()) },
         Act::Cancel(task) => Command::Cancel { task },
         Act::Forget(task) => Command::Forget { task },
+        Act::Detach(task) => Command::Detach { task },
+        Act::ForgetAgent(agent) => Command::ForgetAgent { agent },
         Act::GiveUp(task, lowest) => {
             Command::GiveUp { task, round: round(task), why: NoAward::NoBid, lowest: lowest.map(Money::new) }
         }
@@ -126,7 +132,9 @@ fn touches(ledger: &Ledger, command: &Command) -> (BTreeSet<TaskId>, BTreeSet<Ag
     let task = match command {
         Command::Create { task, .. } | Command::Cancel { task } => Some(*task),
         Command::Forget { .. } => return ((0..6).map(TaskId::new).collect(), agents), // It also limits new numbers.
-        Command::Reannounce { task, .. } => Some(*task),
+        // The latest award of any task may name the agent.
+        Command::ForgetAgent { agent } => return ((0..6).map(TaskId::new).collect(), [*agent].into()),
+        Command::Reannounce { task, .. } | Command::Detach { task } => Some(*task),
         Command::GiveUp { task, .. } => {
             agents.extend((0..4).map(AgentId::new)); // The reason depends on whether any agent can do the task.
             Some(*task)
@@ -303,6 +311,30 @@ fn a_refusal_names_the_check_and_its_values() {
         last.task(TaskId::new(1)).map(|it| it.phase),
         Some(Phase::Unallocated(UnallocatedReason::Dependency(task)))
     );
+}
+
+#[test]
+fn a_refusal_to_forget_names_its_reason() {
+    let mut ledger = small();
+    ledger.apply(Command::Cancel { task: TaskId::new(2) }).expect("it has not ended");
+
+    for (command, text) in [
+        (
+            Command::Detach { task: TaskId::new(1) },
+            "task 1 is waiting for another task, so this is not possible",
+        ),
+        (
+            Command::Detach { task: TaskId::new(2) },
+            "task 2 cannot be detached, because it has no dependencies",
+        ),
+        (Command::ForgetAgent { agent: AgentId::new(5) }, "agent 5 has never joined, or is forgotten"),
+        (
+            Command::ForgetAgent { agent: AgentId::new(0) },
+            "agent 0 cannot be forgotten, because it has not left or a task that it won last is not forgotten",
+        ),
+    ] {
+        assert_eq!(ledger.apply(command).expect_err("a check fails").to_string(), text);
+    }
 }
 
 #[test]

@@ -10,7 +10,7 @@ use althing::contract_net::{Bid, BidId, Message, Money, TaskId, Terms, manager};
 use althing_test_support::contract_net::Net;
 use althing_test_support::sized;
 
-const KINDS: usize = 12;
+const KINDS: usize = 13;
 
 fn kind(message: &Message) -> usize {
     match message {
@@ -26,6 +26,7 @@ fn kind(message: &Message) -> usize {
         Message::ReportAck { .. } => 9,
         Message::Cancel { .. } => 10,
         Message::Floor { .. } => 11,
+        Message::Gap { .. } => 12,
     }
 }
 

@@ -70,9 +70,14 @@ proptest! {
 #[test]
 fn other_writes_have_a_fixed_size() {
     let task = TASK;
-    for command in
-        [Command::Leave { agent: AgentId::new(1) }, Command::Cancel { task }, Command::Forget { task }]
-    {
+    let agent = AgentId::new(1);
+    for command in [
+        Command::Leave { agent },
+        Command::Cancel { task },
+        Command::Forget { task },
+        Command::Detach { task },
+        Command::ForgetAgent { agent },
+    ] {
         assert_eq!(command.bytes(), size_of::<Command>() as u64);
     }
 }

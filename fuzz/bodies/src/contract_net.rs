@@ -127,7 +127,7 @@ fn any_participant(u: &mut Unstructured<'_>) -> Result<()> {
 fn write(u: &mut Unstructured<'_>, disk: &Disk) -> Result<Write> {
     let task = task(u)?;
     let fence = disk.promises.fence(task);
-    Ok(match u.int_in_range(0..=8)? {
+    Ok(match u.int_in_range(0..=9)? {
         0 => Promised::Hold { task, epoch: epoch(u, fence)?, idempotent: u.arbitrary()? }.into(),
         1 => Promised::Finish { task, outcome: outcome(u)? }.into(),
         2 => Promised::Settle(task).into(),
@@ -137,6 +137,7 @@ fn write(u: &mut Unstructured<'_>, disk: &Disk) -> Result<Write> {
             .into(),
         6 => Command::Create { task, terms: terms(u)? }.into(),
         7 => Promised::Floor(task).into(),
+        9 => Promised::Gap { start: task, end: gap_end(u)? }.into(),
         _ => {
             let latest = disk.ledger.task(task).map_or(Epoch::default(), |task| task.epoch);
             let (round, epoch) = (Round::new(1), epoch(u, latest)?);
@@ -191,13 +192,15 @@ fn event(u: &mut Unstructured<'_>, it: &Node) -> Result<Event<Node>> {
 
 fn of_manager(u: &mut Unstructured<'_>, task: TaskId) -> Result<manager::Input> {
     let node = node(u.int_in_range(1..=4)?);
-    Ok(match u.int_in_range(0..=6)? {
+    Ok(match u.int_in_range(0..=8)? {
         0 => manager::Input::Cancel(task),
         1 => manager::Input::Leave(node),
         2 => manager::Input::Create { task, terms: u.arbitrary()? },
         3 => manager::Input::Create { task, terms: terms(u)? },
         4 => manager::Input::Forget(task),
         5 => manager::Input::Clear((1..=u.int_in_range(0..=3)?).map(TaskId::new).collect()),
+        7 => manager::Input::ForgetAll((1..=task.get()).map(TaskId::new).collect()),
+        8 => manager::Input::ForgetAgent(node),
         _ => {
             let capabilities = Capabilities::from_bits(u.int_in_range(0..=3)?);
             manager::Input::Join { node, capabilities, capacity: NonZeroU32::MIN }
@@ -226,7 +229,7 @@ fn message(
     epoch: Epoch,
     claim: Claim,
 ) -> Result<Message> {
-    Ok(match u.int_in_range(0..=13)? {
+    Ok(match u.int_in_range(0..=14)? {
         0 | 1 => {
             let (reserve, idempotent) = (money(u)?, u.arbitrary()?);
             let offer =
@@ -246,7 +249,8 @@ fn message(
             Message::ReportAck { task, epoch, ack }
         }
         12 => Message::Cancel { task, epoch },
-        _ => Message::Floor { task },
+        13 => Message::Floor { task },
+        _ => Message::Gap { start: task, end: gap_end(u)? },
     })
 }
 
@@ -260,6 +264,11 @@ fn agent(u: &mut Unstructured<'_>) -> Result<AgentId> {
 
 fn task(u: &mut Unstructured<'_>) -> Result<TaskId> {
     Ok(TaskId::new(u.int_in_range(1..=3)?))
+}
+
+/// It may be at or before the gap's start.
+fn gap_end(u: &mut Unstructured<'_>) -> Result<TaskId> {
+    Ok(TaskId::new(u.int_in_range(1..=4)?))
 }
 
 /// Usually the latest epoch or a neighbouring one; now and then the last possible one.
@@ -324,13 +333,17 @@ fn handle(it: &mut Node, event: &Event<Node>, hosts: &mut Hosts) {
     // The initial disk may hold more tasks than the contractor has room for.
     assert!(!within_slots(&before) || within_slots(it), "WithinCapacity: {step:?}");
     assert!(!sound(&before) || sound(it), "Sound: {step:?}");
-    let paid = |node: &Node| node.manager().map(|manager| earned(manager.ledger()));
-    assert!(paid(&before) <= paid(it), "a payment was taken back: {step:?}");
+    if let (Some(old), Some(new)) = (before.manager(), it.manager()) {
+        assert!(keeps_earnings(old.ledger(), new.ledger(), event), "a payment was taken back: {step:?}");
+    }
 }
 
-fn earned(ledger: &Ledger) -> u128 {
-    let agents: Vec<(AgentId, _)> = ledger.agents().collect();
-    agents.into_iter().map(|(_, agent)| agent.earned).sum()
+/// An account goes only if the host asks to forget its agent.
+fn keeps_earnings(before: &Ledger, after: &Ledger, event: &Event<Node>) -> bool {
+    before.agents().all(|(agent, old)| match after.agent(agent) {
+        Some(new) => old.earned <= new.earned,
+        None => *event == Event::Input(manager::Input::ForgetAgent(agent.node()).into()),
+    })
 }
 
 fn ops(it: &mut Node, event: &Event<Node>) -> Vec<Op<Node>> {

@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | [`ledger`] | verdicts, records, accounts and indexes | all commands, and the task list's edits and revivals |
 //! | [`manager`] | writes, reports, refusals, messages and timers | windows, backoffs, cancels, restarts and forgotten tasks |
-//! | [`contractor`] | reports, refusals and timers | lost leases, later awards, floors and restarts |
+//! | [`contractor`] | reports, refusals and timers | lost leases, later awards, floors, gaps and restarts |
 //!
 //! In each module, `mod.rs` states the laws and `runs.rs` generates the events. Most events fit the current state, and the
 //! others are late, repeated or wrong. A `twin.rs` works out the right answers naively, without the code that it judges.
@@ -16,7 +16,7 @@ mod manager;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
-use althing::contract_net::{Ack, Message, Round};
+use althing::contract_net::{Ack, Message, Round, TaskId};
 use althing::{Event, Machine, NodeId, Op};
 
 use crate::random::Random;
@@ -113,8 +113,9 @@ fn any_message<M: Machine<Message = Message>>(random: &mut Random) -> Event<M> {
     let refuse = Message::Refuse { task: TASK, round: Round::new(1), busy: false };
     let to_manager = [bids(1, bid), refuse, claim(1, 1), decline(1), done(1)];
     let floor = Message::Floor { task: TASK };
+    let gap = Message::Gap { start: TaskId::new(5), end: TASK };
     let to_contractor =
-        [announce(1), award(1, 1, bid), reject(1), go(1, 1), ack(1, Ack::Stale), cancel(1), floor];
+        [announce(1), award(1, 1, bid), reject(1), go(1, 1), ack(1, Ack::Stale), cancel(1), floor, gap];
 
     let message = if random.percent(50) { random.one_of(to_manager) } else { random.one_of(to_contractor) };
     Event::Message { from: random.one_of([MANAGER, node(2), node(9)]), message }

@@ -1,19 +1,29 @@
 //! The manager forgets an ended task as soon as nothing needs it, and announces a floor.
 
-use althing::Capabilities;
 use althing::contract_net::ledger::{Command, CommandError, Event as Entry};
-use althing::contract_net::manager::{Config, Input, Timer};
+use althing::contract_net::manager::{Auction, Config, Input, Timer};
 use althing::contract_net::{Ack, AgentId, Epoch, Ledger, Message, contractor};
+use althing::{Capabilities, Op};
 
 use super::things::with_a_cancelled_task;
 use super::{Scene, id, plain};
 use crate::subject::{BOSS, Boss, BossExt, TASK, Worker, WorkerExt, ack, claim, count, done, failed, node};
 
 /// Contractor 1 does this new task.
-fn complete(scene: &mut Scene, task: u64) {
+pub(super) fn complete(scene: &mut Scene, task: u64) {
     scene.create_all([task]);
     scene.win(1, task);
     scene.finish(task);
+}
+
+/// Task 3 depends on task 2, and task 2 on task 1.
+fn with_an_ended_chain() -> Scene {
+    let mut scene = Scene::new([1]);
+    scene.create(1, plain(1));
+    scene.create(2, plain(1).after([id(1)]));
+    scene.create(3, plain(1).after([id(2)]));
+    scene.ask(Input::Cancel(id(1)));
+    scene
 }
 
 fn forgotten<const N: usize>(tasks: [u64; N]) -> [Entry; N] {
@@ -58,20 +68,40 @@ fn a_task_that_is_unknown_or_has_not_ended_is_not_forgotten_later_either() {
 }
 
 #[test]
-fn a_task_stays_until_its_dependents_are_forgotten() {
-    let mut scene = Scene::new([1]);
-    scene.create(1, plain(1));
-    scene.create(2, plain(1).after([id(1)]));
-    scene.create(3, plain(1).after([id(2)]));
-    scene.ask(Input::Cancel(id(1)));
+fn a_task_stays_until_the_host_asks_to_forget_its_direct_dependents() {
+    let mut scene = with_an_ended_chain();
+    scene.ask(Input::Forget(id(1)));
+    assert_eq!(scene.boss.ops, []);
 
-    for task in [1, 2] {
-        scene.ask(Input::Forget(id(task)));
-        assert_eq!(scene.boss.ops, []);
-    }
+    scene.ask(Input::Forget(id(2)));
+    assert_eq!(scene.boss.entries(), [Entry::Detached { task: id(2) }, Entry::Forgotten { task: id(1) }]);
+    scene.ask(Input::Forget(id(2)));
+    assert_eq!(scene.boss.ops, []);
+
     scene.ask(Input::Forget(id(3)));
-    assert_eq!(scene.boss.entries(), forgotten([3, 2, 1]));
+    assert_eq!(scene.boss.entries(), forgotten([3, 2]));
     assert_eq!(floors(&scene), [(4, 1)]);
+}
+
+#[test]
+fn a_whole_chain_is_forgotten_with_one_sync_and_no_other_write() {
+    let mut scene = with_an_ended_chain();
+    scene.ask(Input::ForgetAll([1, 2, 3].map(id).into()));
+
+    assert_eq!(scene.boss.entries(), forgotten([3, 2, 1]));
+    assert_eq!(scene.boss.ops.iter().filter(|op| **op == Op::Sync).count(), 1);
+    assert_eq!(floors(&scene), [(4, 1)]);
+}
+
+#[test]
+fn a_task_that_has_not_ended_keeps_no_other_from_being_forgotten() {
+    let mut scene = Scene::new([1]);
+    complete(&mut scene, 1);
+    scene.create_all([2]);
+    scene.ask(Input::ForgetAll([1, 2].map(id).into()));
+
+    assert_eq!(scene.boss.refused_by_ledger(), Some(CommandError::StillNeeded(id(2))));
+    assert_eq!(scene.boss.entries(), forgotten([1]));
 }
 
 #[test]
@@ -123,6 +153,28 @@ fn the_highest_number_can_be_forgotten() {
     complete(&mut scene, u64::MAX);
     scene.ask(Input::Forget(id(u64::MAX)));
     assert_eq!(floors(&scene), [(u64::MAX, 1)]);
+}
+
+#[test]
+fn forgetting_the_highest_number_stalls_no_award() {
+    let mut scene = Scene::new([2]);
+    scene.create_all([1]);
+    scene.win(1, 1);
+    complete(&mut scene, u64::MAX);
+    scene.ask(Input::Forget(id(u64::MAX)));
+
+    for (epoch, restarts) in [(2, false), (3, true)] {
+        if restarts {
+            scene.restart();
+        }
+        scene.fail(1);
+        let backoff = scene.boss.machine.auction(id(1)).and_then(Auction::backoff);
+        scene.expire(Timer::Backoff(id(1), backoff.expect("the task has failed")));
+        scene.win(1, 1);
+
+        assert_eq!(scene.task(1).epoch, Epoch::new(epoch));
+        assert!(scene.boss.sent_to(1).contains(&Message::Gap { start: id(2), end: id(u64::MAX) }));
+    }
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The laws of a contractor's steps. A contractor shows its whole state, so they compare the states before and after a step.
 
+mod forgetting;
 mod runs;
 
 use std::collections::BTreeSet;
@@ -10,6 +11,7 @@ use althing::contract_net::{Ack, Contractor, Epoch, Message, Outcome, Refusal, T
 use althing_test_support::sized;
 
 use super::{MANAGER, Witnesses};
+use forgetting::a_floor_or_a_gap_drops_the_promises_up_to_the_first_that_is_needed;
 use runs::{Event, Run, TASKS};
 
 #[test]
@@ -21,6 +23,7 @@ fn a_contractor_keeps_its_laws() {
         for _ in 0..150 {
             run.step();
             run.worker.told().iter().for_each(|output| witnesses.note(output));
+            run.worker.written().iter().for_each(|write| witnesses.note(write));
 
             an_event_is_refused_exactly_if_the_docs_say_so(&run);
             a_refused_or_stale_event_changes_nothing(&run);
@@ -32,11 +35,11 @@ fn a_contractor_keeps_its_laws() {
             no_bid_outlives_a_refusal_or_a_decline(&run);
             exactly_the_awaited_timers_are_running(&run);
             only_a_repeated_announcement_postpones_a_timer(&run);
-            a_floor_drops_the_promises_up_to_the_first_that_is_needed(&run);
+            a_floor_or_a_gap_drops_the_promises_up_to_the_first_that_is_needed(&run);
         }
     }
 
-    witnesses.assert_seen("Asked Start Stop Settled Accepted Stale");
+    witnesses.assert_seen("Asked Start Stop Settled Accepted Stale Floor Gap");
     witnesses
         .assert_seen("Stranger Misdirected Round NotAsked Epoch NotAtWork NotDone LeaseExpired Forgotten");
 }
@@ -132,7 +135,7 @@ fn nothing_is_sent_or_reported_before_it_is_durable(run: &Run) {
 fn a_new_award_is_taken_exactly_if_it_matches_a_bid(run: &Run) {
     let Some(Event::Message { from: MANAGER, message }) = run.event else { return };
     let Message::Award { task, epoch, round, bid, price } = message else { return };
-    if epoch <= run.before.promises().fence(task) || task < run.before.promises().floor() {
+    if epoch <= run.before.promises().fence(task) || task < run.before.promises().floor_of(task) {
         return;
     }
 
@@ -208,31 +211,7 @@ fn renewed_bid(contractor: &Contractor, event: &Event) -> Option<Timer> {
         return None;
     };
     let has_bid = contractor.call(task).is_some_and(|call| call.round == round && call.bid.is_some());
-    (has_bid && task >= contractor.promises().floor()).then_some(Timer::Bid(task))
-}
-
-/// Nothing else drops a promise or moves the floor. If no promise can go, nothing is written.
-fn a_floor_drops_the_promises_up_to_the_first_that_is_needed(run: &Run) {
-    let before = run.before.promises();
-    let after = run.worker.machine.promises();
-    let mut floor = before.floor();
-
-    if let Some(Event::Message { from: MANAGER, message: Message::Floor { task: announced } }) = run.event {
-        let needed =
-            before.iter().filter(|(task, promise)| !promise.settled || run.before.work(*task).is_some());
-        let highest = needed.map(|(task, _)| task).fold(announced, TaskId::min);
-        if before.iter().any(|(task, _)| task < highest) {
-            floor = highest;
-            assert_eq!(run.worker.ops, [Op::Write(Write::Floor(floor)), Op::Sync]);
-        } else {
-            assert_eq!(run.worker.ops, []);
-        }
-    }
-
-    assert_eq!(after.floor(), floor);
-    for (task, _) in before.iter() {
-        assert_eq!(after.get(task).is_some(), task >= floor, "task {task}");
-    }
+    (has_bid && task >= contractor.promises().floor_of(task)).then_some(Timer::Bid(task))
 }
 
 /// This is the table of timers in the contractor's docs.
@@ -285,10 +264,10 @@ fn refusal_of_message(contractor: &Contractor, message: Message) -> Option<Refus
     let task = message.task();
     let promise = contractor.promises().get(task);
     let fence = promise.map_or(Epoch::new(0), |promise| promise.fence);
-    let floor = contractor.promises().floor();
+    let floor = contractor.promises().floor_of(task);
 
     match message {
-        Message::Floor { .. } => None,
+        Message::Floor { .. } | Message::Gap { .. } => None,
         _ if task < floor => Some(Refusal::Forgotten { task, floor }),
         Message::Announce { round: said, .. } => {
             let current = contractor.call(task)?.round;
@@ -344,6 +323,7 @@ fn is_stale(contractor: &Contractor, event: &Event) -> bool {
         | Message::Claim { .. }
         | Message::Decline { .. }
         | Message::Report { .. }
-        | Message::Floor { .. } => false,
+        | Message::Floor { .. }
+        | Message::Gap { .. } => false,
     }
 }

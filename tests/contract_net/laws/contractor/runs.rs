@@ -61,6 +61,12 @@ fn event(random: &mut Random, contractor: &Contractor) -> Event {
     if random.percent(2) {
         return from_manager(Message::Floor { task: TaskId::new(random.near(task.get())) });
     }
+    // So is a gap. Some are empty, end before they start, or touch another one.
+    if random.percent(2) {
+        let start = task.get() - random.below(2);
+        let end = task.get() + random.below(4) - 1;
+        return from_manager(Message::Gap { start: TaskId::new(start), end: TaskId::new(end) });
+    }
 
     let is_unsettled = contractor.promises().get(task).is_some_and(|promise| !promise.settled);
     let is_at_work = is_unsettled || contractor.work(task).is_some();

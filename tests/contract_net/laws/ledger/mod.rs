@@ -49,6 +49,7 @@ fn a_ledger_always_equals_its_twin() {
     }
 
     witnesses.assert_seen("Create Join Leave Reannounce Award Release Accept Cancel Forget GiveUp");
+    witnesses.assert_seen("Detach ForgetAgent NoDependencies UnknownAgent AgentStillNeeded");
     witnesses.assert_seen("Edit Revoke Revive ForgetAgents");
     witnesses.assert_seen(
         "TaskExists UnknownTask UnknownDependency Cycle DependencyFailed AgentExists NotAMember WrongPhase WrongRound

@@ -90,7 +90,7 @@ pub(super) fn command(random: &mut Random, twin: &LedgerTwin) -> Command {
     let why = random.one_of([NoAward::NoBid, NoAward::NoRoom, NoAward::Restart]);
     let cause = random.one_of([ReleaseReason::Declined, ReleaseReason::Failed, ReleaseReason::Expired]);
 
-    match random.below(24) {
+    match random.below(26) {
         0..=3 => {
             let (task, terms) = new_task(random, twin);
             Command::Create { task, terms }
@@ -114,6 +114,8 @@ pub(super) fn command(random: &mut Random, twin: &LedgerTwin) -> Command {
         17..=18 => Command::Release { task: awarded, tenure, cause },
         19..=20 => Command::Accept { task: awarded, tenure, result: Digest::new(random.below(9)) },
         21 => Command::Cancel { task: task(random, twin, |task| !has_ended(task)) },
+        22 => Command::Detach { task: task(random, twin, has_ended) },
+        23 => Command::ForgetAgent { agent: agent(random, |agent| twin.has_left(agent)) },
         _ => Command::Forget { task: task(random, twin, has_ended) },
     }
 }

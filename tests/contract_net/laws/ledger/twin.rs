@@ -77,6 +77,15 @@ impl LedgerTwin {
         self.agents.get(&agent).is_some_and(|member| !member.has_left)
     }
 
+    /// Whether the agent has the latest award of some task.
+    pub(crate) fn is_named(&self, agent: AgentId) -> bool {
+        self.tasks.values().filter_map(|task| task.award).any(|award| award.agent == agent)
+    }
+
+    pub(crate) fn has_left(&self, agent: AgentId) -> bool {
+        self.agents.get(&agent).is_some_and(|member| member.has_left)
+    }
+
     pub(crate) fn able(&self, needs: Capabilities) -> Vec<AgentId> {
         let is_able = |member: &Member| !member.has_left && member.capabilities.covers(needs);
         self.agents.iter().filter(|(_, member)| is_able(member)).map(|(id, _)| *id).collect()
@@ -179,6 +188,15 @@ impl LedgerTwin {
                 self.tasks.remove(&task);
                 self.forgotten.push(task);
                 Event::Forgotten { task }
+            }
+            Command::Detach { task } => {
+                self.record(task).terms.after.clear();
+                Event::Detached { task }
+            }
+            Command::ForgetAgent { agent } => {
+                self.agents.remove(&agent);
+                self.payments.retain(|(payee, _)| *payee != agent);
+                Event::AgentForgotten { agent }
             }
             Command::GiveUp { task, why, lowest, .. } => {
                 let reason = self.reason_to_give_up(task, why, lowest);

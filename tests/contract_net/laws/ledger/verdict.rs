@@ -37,6 +37,15 @@ impl LedgerTwin {
             Command::Forget { task } => {
                 require(has_ended(self.known(task)?) && self.dependents(task).is_empty(), StillNeeded(task))
             }
+            Command::Detach { task } => {
+                let record = self.known(task)?;
+                require(has_ended(record), WrongPhase { task, phase: record.phase })?;
+                require(!record.terms.after.is_empty(), NoDependencies(task))
+            }
+            Command::ForgetAgent { agent } => {
+                require(self.agents.contains_key(&agent), UnknownAgent(agent))?;
+                require(!self.is_member(agent) && !self.is_named(agent), AgentStillNeeded(agent))
+            }
             Command::GiveUp { task, round, lowest, .. } => {
                 let record @ &Task { reserve, .. } = self.in_round(task, round)?;
                 let last = Round::new(record.terms.rounds.get());

@@ -16,6 +16,7 @@ pub(super) fn each_contractor_is_told_what_concerns_it(run: &Run) {
     let mut expected = announcements(run);
     expected.extend(news(run));
     expected.extend(floors(run));
+    expected.extend(&run.after.gaps.due);
     expected.extend(endings(run));
     expected.extend(reply(run));
 

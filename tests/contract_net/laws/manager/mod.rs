@@ -1,6 +1,7 @@
 //! The laws of a manager's steps.
 
 mod bidding;
+mod forgetting;
 mod messages;
 mod queue;
 mod recalls;
@@ -19,6 +20,7 @@ use althing_test_support::sized;
 use super::ledger::records_and_accounts_are_those_of_the_twin;
 use super::{Witnesses, sorted};
 use bidding::OpenRound;
+use forgetting::forgetting_costs_one_sync;
 use messages::each_contractor_is_told_what_concerns_it;
 use queue::{
     a_silent_contractor_can_show_that_it_is_alive, no_task_waits_beside_an_idle_contractor,
@@ -56,6 +58,7 @@ fn judge_runs(has_windows: bool) -> Witnesses {
             the_writes_are_those_of_the_state_table(&run);
             a_window_gains_the_most(&run);
             each_change_is_reported_once_after_its_sync(&run);
+            forgetting_costs_one_sync(&run);
             each_contractor_is_told_what_concerns_it(&run);
             exactly_the_awaited_timers_are_running(&run);
             only_a_new_announcement_postpones_a_timer(&run);
@@ -74,6 +77,7 @@ fn judge_runs(has_windows: bool) -> Witnesses {
     assert!(recalls > 0);
     witnesses.assert_seen("Created Joined Left Reannounced Awarded Released Accepted Cancelled Unallocated");
     witnesses.assert_seen("Forgotten StillNeeded Floor Backoff Pause Stopping Recall");
+    witnesses.assert_seen("Gap Detached AgentForgotten AgentStillNeeded UnknownAgent");
     witnesses.assert_seen("Declined Failed Expired NoBid NoRoom ReserveTooLow Dependency");
     witnesses
         .assert_seen("Stranger Misdirected ManagerItself Round NotInvited TaskExists WrongPhase WrongTenure");
@@ -95,7 +99,8 @@ fn an_event_is_refused_exactly_if_the_docs_say_so(run: &Run) {
         }
     }
 
-    assert_eq!(refusals, run.refusal.as_slice());
+    let partial = run.event.iter().flat_map(|event| run.before.partial_refusals(event));
+    assert_eq!(refusals, Vec::from_iter(partial.chain(run.refusal)));
 }
 
 /// In particular, it arms and disarms no timer.

@@ -152,7 +152,7 @@ fn event(random: &mut Random, twin: &ManagerTwin) -> Event {
 }
 
 fn input(random: &mut Random, ledger: &LedgerTwin) -> Input {
-    match random.below(15) {
+    match random.below(17) {
         0..=6 => {
             let (task, terms) = new_task(random, ledger);
             Input::Create { task, terms }
@@ -169,6 +169,8 @@ fn input(random: &mut Random, ledger: &LedgerTwin) -> Input {
         10 => Input::Leave(agent(random, |agent| ledger.is_member(agent)).node()),
         11 => Input::Cancel(task(random, ledger, |task| !has_ended(task))),
         12 => Input::Cancel(task(random, ledger, |task| task.phase == Phase::Awarded)),
+        13 => Input::ForgetAgent(agent(random, |agent| ledger.has_left(agent)).node()),
+        14 => Input::ForgetAll((0..random.below(6)).map(|_| task(random, ledger, has_ended)).collect()),
         _ => Input::Forget(task(random, ledger, has_ended)),
     }
 }

@@ -6,7 +6,8 @@
 //! - the moments and tasks of recalls, which [`recalls`](super::recalls) bounds;
 //! - whether a bidder loses because its room is held for older tasks that are announced too;
 //! - whether a task waits for an older one that touches the same thing;
-//! - whether a window's award without a gain has ended the time for bids.
+//! - whether a window's award without a gain has ended the time for bids;
+//! - the order in which one step forgets and detaches several tasks.
 //!
 //! It predicts everything else, including who hears each announcement.
 
@@ -22,6 +23,7 @@ use althing::contract_net::{
 };
 
 use super::bidding::{OpenRound, Performed};
+use super::forgetting::Gaps;
 use super::recalls::Recalls;
 use crate::laws::MANAGER;
 use crate::laws::ledger::twin::{LedgerTwin, has_ended};
@@ -38,8 +40,8 @@ pub(super) struct ManagerTwin {
     pub(super) writes: Vec<Command>,
     /// One for each open task, the oldest first.
     pub(super) rounds: Vec<OpenRound>,
-    /// One entry for each released award.
-    releases: Vec<(TaskId, AgentId)>,
+    /// One entry for each released award. It loses its agent if that is forgotten by the task's next release.
+    releases: Vec<(TaskId, Option<AgentId>)>,
     /// The members that have let the time for bids pass, and have not answered since.
     pub(super) silent: BTreeSet<AgentId>,
     /// For each member that was silent when its pause began, the announcement with which it began.
@@ -50,11 +52,12 @@ pub(super) struct ManagerTwin {
     /// The awards that were claimed since the manager last sent them.
     pub(super) claimed: BTreeSet<TaskId>,
     /// The tasks in the ledger that touch something, and were cancelled while they were awarded.
-    interrupted: BTreeSet<TaskId>,
+    pub(super) interrupted: BTreeSet<TaskId>,
     /// Those of them whose workers may still run.
     pub(super) stopping: BTreeSet<TaskId>,
-    to_forget: BTreeSet<TaskId>,
+    pub(super) to_forget: BTreeSet<TaskId>,
     pub(super) floor: TaskId,
+    pub(super) gaps: Gaps,
 }
 
 /// Follows a run.
@@ -77,6 +80,7 @@ impl ManagerTwin {
             stopping: BTreeSet::new(),
             to_forget: BTreeSet::new(),
             floor: TaskId::new(0),
+            gaps: Gaps::default(),
         }
     }
 
@@ -85,19 +89,21 @@ impl ManagerTwin {
         let open = self.ledger.in_phase(Phase::Bidding);
         let mut twin = Self {
             ledger: self.ledger.clone(),
-            releases: open.filter_map(|(task, record)| Some((task, record.award?.agent))).collect(),
+            releases: open.filter_map(|(task, record)| Some((task, Some(record.award?.agent)))).collect(),
             interrupted: self.interrupted.clone(),
             stopping: self.interrupted.clone(),
             ..Self::new(self.pricing, self.has_windows, first_epoch)
         };
         twin.begin_rounds(None);
         twin.raise_floor();
+        twin.find_all_gaps();
         twin
     }
 
     /// Notes what the manager keeps only in memory. Returns `false` if the event is refused, stale, or a late or repeated answer.
     pub(super) fn hear(&mut self, event: &Event) -> bool {
         self.writes.clear();
+        self.gaps.due.clear();
         if self.refusal(event).is_some() || self.is_stale(event) {
             return false;
         }
@@ -138,6 +144,10 @@ impl ManagerTwin {
             Event::Input(Input::Forget(task)) => {
                 self.to_forget.insert(task);
             }
+            Event::Input(Input::ForgetAll(ref tasks)) => {
+                let ended = tasks.iter().filter(|task| self.ledger.tasks.get(task).is_some_and(has_ended));
+                self.to_forget.extend(ended);
+            }
             Event::Input(ref input) => self.write(requested(input).expect("the input is a command")),
             Event::Timer(Timer::Bids(task)) => self.close(task, performed),
             Event::Timer(Timer::Lease(task, ..)) => self.release(task, ReleaseReason::Expired),
@@ -164,12 +174,7 @@ impl ManagerTwin {
             Event::Message { .. } | Event::Timer(Timer::Resend(_) | Timer::Pause(_)) => {}
         }
 
-        while let Some(task) = self.to_forget.iter().copied().find(|task| self.is_unneeded(*task)) {
-            self.to_forget.remove(&task);
-            self.interrupted.remove(&task);
-            self.write(Command::Forget { task });
-            self.raise_floor();
-        }
+        self.forget_requested(performed);
     }
 
     fn release(&mut self, task: TaskId, cause: ReleaseReason) {
@@ -195,8 +200,9 @@ impl ManagerTwin {
             ledger::Event::Left { agent } => self.leave(agent),
             ledger::Event::Released { task, tenure, .. } => {
                 doublings = Some(self.all_failures(task).min(5) as u8);
-                self.releases.push((task, tenure.agent));
+                self.note_release(task, tenure.agent);
             }
+            ledger::Event::Awarded { tenure, .. } => self.gaps.take_turn(tenure.agent),
             ledger::Event::Reannounced { round, reserve, .. }
                 if round.get() >= 3 && Some(reserve) == old_reserve =>
             {
@@ -219,6 +225,13 @@ impl ManagerTwin {
         self.writes.push(command);
     }
 
+    fn note_release(&mut self, task: TaskId, holder: AgentId) {
+        for (_, agent) in self.releases.iter_mut().filter(|(released, _)| *released == task) {
+            agent.take_if(|agent| !self.ledger.agents.contains_key(agent));
+        }
+        self.releases.push((task, Some(holder)));
+    }
+
     fn begin_rounds(&mut self, backoff: Option<u8>) {
         for task in Vec::from_iter(self.ledger.in_phase(Phase::Bidding).map(|(task, _)| task)) {
             if self.rounds.iter().all(|round| round.task != task) {
@@ -231,6 +244,7 @@ impl ManagerTwin {
         self.silent.remove(&agent);
         self.probes.remove(&agent);
         self.recalls.forget(agent);
+        self.gaps.forget(agent);
         for task in Vec::from_iter(self.rounds.iter().map(|round| round.task)) {
             if self.ledger.agents[&agent].capabilities.covers(self.ledger.tasks[&task].terms.needs) {
                 self.round_mut(task).replies.remove(&agent);
@@ -239,18 +253,11 @@ impl ManagerTwin {
             }
         }
     }
-
-    /// The floor is the lowest task that has not ended, or that may still be created.
-    fn raise_floor(&mut self) {
-        let first_new = self.ledger.forgotten.iter().map(|task| task.get() + 1).max().unwrap_or(0);
-        let unended = self.ledger.tasks.iter().filter(|(_, record)| !has_ended(record));
-        self.floor = unended.map(|(task, _)| *task).fold(TaskId::new(first_new), TaskId::min);
-    }
 }
 
 fn subject(command: &Command) -> Option<TaskId> {
     match *command {
-        Command::Join { .. } | Command::Leave { .. } => None,
+        Command::Join { .. } | Command::Leave { .. } | Command::ForgetAgent { .. } => None,
         Command::Create { task, .. }
         | Command::Reannounce { task, .. }
         | Command::Award { task, .. }
@@ -258,6 +265,7 @@ fn subject(command: &Command) -> Option<TaskId> {
         | Command::Accept { task, .. }
         | Command::Cancel { task }
         | Command::Forget { task }
+        | Command::Detach { task }
         | Command::GiveUp { task, .. } => Some(task),
     }
 }
@@ -308,7 +316,8 @@ impl ManagerTwin {
             | Message::Go { .. }
             | Message::ReportAck { .. }
             | Message::Cancel { .. }
-            | Message::Floor { .. } => Err(Refusal::Misdirected(from)),
+            | Message::Floor { .. }
+            | Message::Gap { .. } => Err(Refusal::Misdirected(from)),
         }
     }
 
@@ -354,7 +363,8 @@ fn requested(input: &Input) -> Option<Command> {
         }
         Input::Leave(node) => Some(Command::Leave { agent: node.into() }),
         Input::Forget(task) => Some(Command::Forget { task }),
-        Input::Clear(_) => None,
+        Input::ForgetAgent(node) => Some(Command::ForgetAgent { agent: node.into() }),
+        Input::Clear(_) | Input::ForgetAll(_) => None,
     }
 }
 
@@ -362,7 +372,7 @@ fn requested(input: &Input) -> Option<Command> {
 impl ManagerTwin {
     /// How many awards of the task this agent has failed at, declined or let expire.
     pub(super) fn failures(&self, task: TaskId, agent: AgentId) -> usize {
-        self.releases.iter().filter(|release| **release == (task, agent)).count()
+        self.releases.iter().filter(|release| **release == (task, Some(agent))).count()
     }
 
     pub(super) fn all_failures(&self, task: TaskId) -> usize {
@@ -371,10 +381,6 @@ impl ManagerTwin {
 
     pub(super) fn expects_answer(&self, agent: AgentId, task: TaskId, round: Round) -> bool {
         self.probes.get(&agent) == Some(&(task, round))
-    }
-
-    fn is_unneeded(&self, task: TaskId) -> bool {
-        !self.stopping.contains(&task) && self.ledger.dependents(task).is_empty()
     }
 
     fn tenure(&self, task: TaskId) -> Tenure {

@@ -1,7 +1,8 @@
 //! The disks of `Manager` and `Contractor` in a user's own host. Never regenerate the fixtures.
 //!
 //! Release 0.10.0 wrote those of version 1. Each `.json` file is a disk, and the `.jsonl` file has the writes that led to it.
-//! Version 2 adds the floor to the promises. `crates/host/tests/journal/contract_net.rs` opens the same disks as journals.
+//! Version 2 adds the floor to the promises, and version 3 the gaps.
+//! `crates/host/tests/journal/contract_net.rs` opens the same disks as journals.
 
 use althing::Durable;
 use althing::contract_net::contractor::{self, Write};
@@ -12,6 +13,7 @@ use althing::contract_net::{
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::json;
 
 use crate::subject::*;
 
@@ -26,6 +28,9 @@ const LEDGER: &str = include_str!("data/ledger-1.json");
 
 /// Tasks 0 and 3 are declined, and 1 and 4 are settled. The result of 2 is not acknowledged. Task 5 is idempotent, and was resumed once.
 const PROMISES: &str = include_str!("data/promises-1.json");
+
+/// The same promises with the floor at task 2, and with gaps from 3 up to 5 and from 7 up to 300.
+const PROMISES_WITH_GAPS: &str = include_str!("data/promises-3.json");
 
 const EPOCH: Epoch = Epoch::new(1);
 
@@ -141,4 +146,74 @@ fn every_floor_reads_back_with_and_without_promises_above_it() {
         assert_eq!(open::<Promises>(&serde_json::to_string(&disk).expect("it can be encoded")), disk);
         assert_eq!(postcard::from_bytes(&postcard::to_vec(&disk).expect("it can be encoded")), Ok(disk));
     }
+}
+
+#[test]
+fn promises_of_version_3_have_their_floor_and_gaps() {
+    let postcard = include_bytes!("data/promises-3.postcard");
+    let mut expected: Promises = open(PROMISES);
+    for write in [Write::Floor(id(2)), gap(3, 5), gap(7, 300)] {
+        expected.apply(&write);
+    }
+
+    let disk: Promises = open(PROMISES_WITH_GAPS);
+    assert_eq!(disk, expected);
+    assert_eq!(postcard::from_bytes(&[&postcard[..], &[7]].concat()), Ok((expected, 7_u8)));
+    assert_eq!(postcard::to_vec(&disk).expect("it can be encoded"), postcard);
+
+    let mut worker = worker(disk);
+    for (task, floor) in [(1, Some(2)), (3, Some(5)), (4, Some(5)), (6, None), (7, Some(300)), (300, None)] {
+        worker.hear(BOSS, Message::Announce { task: id(task), round: Round::new(1), offer: offer(RESERVE) });
+        assert_eq!(
+            worker.refused(),
+            floor.map(|floor| Refusal::Forgotten { task: id(task), floor: id(floor) })
+        );
+    }
+}
+
+/// Some of these gaps are empty, reversed, adjacent or overlapping.
+#[test]
+fn every_pair_of_gaps_reads_back() {
+    let numbers = [0, 1, 3, 4, 6, u64::MAX];
+    let gaps = numbers.into_iter().flat_map(|start| numbers.map(|end| gap(start, end)));
+
+    for (first, second) in gaps.clone().flat_map(|first| gaps.clone().map(move |second| (first, second))) {
+        let mut disk: Promises = open(PROMISES);
+        disk.apply(&first);
+        disk.apply(&second);
+
+        assert_eq!(open::<Promises>(&serde_json::to_string(&disk).expect("it can be encoded")), disk);
+        assert_eq!(postcard::from_bytes(&postcard::to_vec(&disk).expect("it can be encoded")), Ok(disk));
+    }
+}
+
+/// Reading it as a gap could drop a real promise, or refuse tasks that the manager still awards.
+#[test]
+fn a_damaged_marker_stays_a_promise_and_drops_no_task() {
+    for (task, field, value) in [
+        (299, "outcome", json!({ "done": 5 })), // The gap would contain the promise for task 5.
+        (299, "outcome", json!(null)),          // So would a floor.
+        (299, "outcome", json!({ "done": 300 })),
+        (299, "outcome", json!("failed")),
+        (299, "fence", json!(1)),
+        (299, "start", json!(0)),
+        (299, "idempotent", json!(true)),
+        (299, "settled", json!(false)),
+        (1, "outcome", json!({ "done": 0 })),
+        (u64::MAX, "outcome", json!({ "done": 400 })), // No gap can end after the highest number.
+    ] {
+        let mut stored: serde_json::Value = serde_json::from_str(PROMISES_WITH_GAPS).expect("it is JSON");
+        let mut marker = stored["tasks"]["299"].clone();
+        marker[field] = value;
+        stored["tasks"][task.to_string()] = marker;
+
+        let disk: Promises = serde_json::from_value(stored.clone()).expect("it opens");
+        assert!(disk.get(id(task)).is_some(), "{stored}");
+        assert_eq!(disk.floor_of(id(task)), id(0), "{stored}");
+        assert_eq!(serde_json::to_value(&disk).expect("it can be encoded"), stored);
+    }
+}
+
+fn gap(start: u64, end: u64) -> Write {
+    Write::Gap { start: id(start), end: id(end) }
 }

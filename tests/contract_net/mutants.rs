@@ -41,6 +41,10 @@ pub(crate) enum Mutant {
     LostTaskGoesLast,
     ForgottenIsStale,
     FirstEpochIgnored,
+    GapsUntold,
+    ChainsStay,
+    AccountsStay,
+    NamedAccountGoes,
 }
 
 impl Rules for Mutant {
@@ -147,6 +151,18 @@ impl Rules for Mutant {
 
     fn lift_epoch(&self, next: Epoch, first: Epoch) -> Epoch {
         if *self == Self::FirstEpochIgnored { next } else { Published.lift_epoch(next, first) }
+    }
+
+    fn tells_gaps(&self) -> bool {
+        *self != Self::GapsUntold && Published.tells_gaps()
+    }
+
+    fn detaches(&self, has_dependencies: bool) -> bool {
+        *self != Self::ChainsStay && Published.detaches(has_dependencies)
+    }
+
+    fn keeps_account(&self, is_named: bool) -> bool {
+        *self == Self::AccountsStay || *self != Self::NamedAccountGoes && Published.keeps_account(is_named)
     }
 }
 

@@ -2,6 +2,7 @@
 //! settings are the defaults.
 
 mod changing;
+mod endless;
 mod generated;
 mod host;
 mod team_changes;

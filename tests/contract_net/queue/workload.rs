@@ -3,7 +3,7 @@
 use std::num::NonZeroU32;
 
 use althing::Capabilities;
-use althing::contract_net::{Money, Ratio, Terms};
+use althing::contract_net::{Money, Ratio, TaskId, Terms};
 
 pub(super) const RESERVE: u64 = 100;
 /// Longer than the time for bids.
@@ -23,6 +23,12 @@ pub(super) struct Workload {
     pub(super) windows: bool,
     /// Whether the host forgets each task when it ends.
     pub(super) forgets: bool,
+    /// How often the host forgets all ended tasks at once, and then the agents that have left. Such a run never ends by itself.
+    pub(super) sweep_period: Option<u64>,
+    /// Whether a sweep has an input for each task, instead of one for all.
+    pub(super) sweeps_singly: bool,
+    /// How long a sync delays the manager's later messages and timers.
+    pub(super) millis_to_sync: u64,
     /// All work that begins in this time fails at once.
     pub(super) service_outage: Span,
     /// Whether the first acknowledgement of a result is lost.
@@ -73,6 +79,10 @@ pub(super) struct Task {
     pub(super) is_idempotent: bool,
     /// Whether its worker crashes and restarts before it is done.
     pub(super) kills_worker: bool,
+    /// Whether all work on it fails at once.
+    pub(super) always_fails: bool,
+    /// The task that it depends on.
+    pub(super) after: Option<u64>,
 }
 
 impl Workload {
@@ -145,6 +155,8 @@ impl Task {
             is_rising: false,
             is_idempotent: false,
             kills_worker: false,
+            always_fails: false,
+            after: None,
         }
     }
 
@@ -155,6 +167,7 @@ impl Task {
 
         Terms { idempotent: self.is_idempotent, ..Terms::new(reserve) }
             .offered(reserve, escalation, rounds)
+            .after(self.after.map(TaskId::new))
             .needing(Capabilities::from_bits(self.needs))
             .touching(self.touches.iter().map(|thing| thing.to_string().into()))
     }

@@ -1,8 +1,9 @@
 //! No award has an epoch below the first one that the host has configured.
 
-use althing::contract_net::manager::{Config, Timer};
+use althing::contract_net::manager::{Config, Input, Timer};
 use althing::contract_net::{Epoch, LowestCost, Published};
 
+use super::forgetting::complete;
 use super::{Scene, id};
 use crate::subject::{BOSS, node};
 
@@ -41,6 +42,18 @@ fn a_restart_may_bring_a_lower_or_a_higher_first_epoch() {
         scene.win(1, 1);
         assert_eq!(scene.task(1).epoch.get(), expected);
     }
+}
+
+#[test]
+fn a_lower_first_epoch_stalls_no_award_after_tasks_are_forgotten() {
+    let mut scene = Scene::with(beginning_with(70), [1]);
+    complete(&mut scene, 1);
+    scene.ask(Input::Forget(id(1)));
+
+    scene.boss.config = beginning_with(5);
+    scene.restart();
+    complete(&mut scene, 2);
+    assert_eq!(scene.task(2).epoch.get(), 5);
 }
 
 #[test]

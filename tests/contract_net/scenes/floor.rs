@@ -10,12 +10,12 @@ use crate::subject::*;
 /// The floor right above `TASK`.
 const ABOVE: TaskId = TaskId::new(TASK.get() + 1);
 
-fn promised(worker: &Worker) -> Vec<u64> {
+pub(super) fn promised(worker: &Worker) -> Vec<u64> {
     worker.disk.iter().map(|(task, _)| task.get()).collect()
 }
 
 /// The contractor has made no bid, so it declines. That leaves a settled promise.
-fn declines(worker: &mut Worker, task: u64) {
+pub(super) fn declines(worker: &mut Worker, task: u64) {
     let (epoch, round) = (Epoch::new(1), Round::new(1));
     worker.hear(
         BOSS,

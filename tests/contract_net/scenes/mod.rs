@@ -1,11 +1,13 @@
 //! One small example for each rule of the manager's queue, and of forgetting. Tasks and contractors are plain numbers here.
 
 mod absence;
+mod accounts;
 mod durations;
 mod epochs;
 mod failures;
 mod floor;
 mod forgetting;
+mod gaps;
 mod recalls;
 mod room;
 mod silence;

@@ -4,6 +4,7 @@
 
 mod absence;
 mod failures;
+mod growth;
 mod passes;
 mod payments;
 

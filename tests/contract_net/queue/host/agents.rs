@@ -57,11 +57,12 @@ impl<R: Rules> Host<'_, R> {
         self.shifts.push(shift);
 
         let latest = self.shifts.len() - 1;
-        if self.workload.agents[shift.agent].is_broken || self.workload.service_outage.contains(self.now) {
+        let planned = &self.workload.tasks[shift.task];
+        let is_doomed = planned.always_fails || self.workload.agents[shift.agent].is_broken;
+        if is_doomed || self.workload.service_outage.contains(self.now) {
             return self.end_shift(latest, self.now, task, Input::Failed { task, epoch });
         }
 
-        let planned = &self.workload.tasks[shift.task];
         let mut end = self.now + planned.millis;
         if planned.kills_worker {
             self.schedule(self.now + MILLIS_TO_CRASH, id, Happening::Restart);

@@ -1,6 +1,8 @@
 //! Runs a workload, and records what a user can see of it.
 
 mod agents;
+mod sizes;
+mod sweeps;
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -37,6 +39,11 @@ pub(super) struct Host<'a, R: Rules = Published> {
     /// The manager's events, with their times.
     pub(super) events: Vec<(u64, ledger::Event)>,
     pub(super) manager_writes: u64,
+    pub(super) manager_syncs: u64,
+    /// When the manager's latest sync ends.
+    synced_at: u64,
+    /// For each task with planned dependents, when the last of them is created.
+    needed_until: BTreeMap<TaskId, u64>,
     pub(super) messages: u64,
     /// The most timers that the manager has had at once.
     pub(super) most_timers: usize,
@@ -91,6 +98,7 @@ enum Happening<R: Rules> {
     Outage,
     Recovery,
     NewLedger,
+    Sweep,
 }
 
 impl<'a> Host<'a> {
@@ -127,6 +135,9 @@ impl<'a, R: Rules> Host<'a, R> {
             loses_next_ack: workload.loses_first_ack,
             events: Vec::new(),
             manager_writes: 0,
+            manager_syncs: 0,
+            synced_at: 0,
+            needed_until: BTreeMap::new(),
             messages: 0,
             most_timers: 0,
         };
@@ -146,6 +157,7 @@ impl<'a, R: Rules> Host<'a, R> {
         if let Some(time) = workload.new_ledger_at {
             host.schedule(time, MANAGER, Happening::NewLedger);
         }
+        host.plan_sweeps();
         host
     }
 
@@ -200,6 +212,7 @@ impl<'a, R: Rules> Host<'a, R> {
                     self.restart(id);
                 }
                 Happening::NewLedger => self.replace_ledger(),
+                Happening::Sweep => self.sweep(),
             }
         }
         !self.agenda.is_empty()
@@ -248,15 +261,6 @@ impl<'a, R: Rules> Host<'a, R> {
     /// When work on the task first began.
     pub(super) fn start_of(&self, task: usize) -> Option<u64> {
         self.shifts.iter().find(|shift| shift.task == task).map(|shift| shift.start)
-    }
-
-    /// The size of all machines, disks and timers, whatever the size of their numbers.
-    pub(super) fn size(&self) -> usize {
-        let text = |node: &Node<R>| format!("{:?}{:?}{:?}", node.machine, node.disk, node.timers);
-        self.nodes
-            .iter()
-            .map(|node| text(node).chars().filter(|letter| !letter.is_ascii_digit()).count())
-            .sum()
     }
 
     fn step(&mut self, id: NodeId, event: Event<Participant<LowestCost, R>>) {
@@ -322,10 +326,15 @@ impl<'a, R: Rules> Host<'a, R> {
 
     fn perform(&mut self, id: NodeId, mut out: Outbox<Participant<LowestCost, R>>) {
         for op in out.drain() {
+            let start = if id == MANAGER { self.now.max(self.synced_at) } else { self.now };
             match op {
                 Op::Write(write) => {
                     self.nodes[id.index()].disk.apply(&write);
                     self.manager_writes += u64::from(id == MANAGER);
+                }
+                Op::Sync if id == MANAGER => {
+                    self.manager_syncs += 1;
+                    self.synced_at = start + self.workload.millis_to_sync;
                 }
                 Op::Sync => {}
                 Op::Send { message: Message::ReportAck { ack: Ack::Accepted, .. }, .. }
@@ -337,7 +346,7 @@ impl<'a, R: Rules> Host<'a, R> {
                     self.messages += 1;
                     for delay in self.draw_delays() {
                         self.schedule(
-                            self.now + delay,
+                            start + delay,
                             to,
                             Happening::Event(Event::Message { from: id, message }),
                         );
@@ -346,7 +355,7 @@ impl<'a, R: Rules> Host<'a, R> {
                 Op::Arm(timer) => {
                     self.disarm(id, timer);
                     let millis = timer.duration(Timing::default()).as_millis() as u64;
-                    let due = self.schedule(self.now + millis, id, Happening::Event(Event::Timer(timer)));
+                    let due = self.schedule(start + millis, id, Happening::Event(Event::Timer(timer)));
                     self.nodes[id.index()].timers.insert(timer, due);
                 }
                 Op::Disarm(timer) => self.disarm(id, timer),

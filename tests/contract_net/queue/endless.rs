@@ -1,7 +1,8 @@
 //! Typical workloads of a service that runs for ever, each with its right result.
 
 use althing::contract_net::ledger::Event;
-use althing::contract_net::{Published, Rules};
+use althing::contract_net::manager::Input;
+use althing::contract_net::{Published, Rules, TaskId};
 use althing_test_support::sized;
 
 use super::host::Host;
@@ -9,46 +10,41 @@ use super::workload::{Agent, Task, Workload};
 use super::workloads::{HOUR, SECOND, team};
 use crate::mutants::Mutant;
 
-fn count_events(host: &Host<'_, impl Rules>, counts: impl Fn(&Event) -> bool) -> usize {
-    host.events.iter().filter(|(_, event)| counts(event)).count()
-}
-
 fn count_forgotten(host: &Host<'_, impl Rules>) -> usize {
-    count_events(host, |event| matches!(event, Event::Forgotten { .. }))
+    host.events.iter().filter(|(_, event)| matches!(event, Event::Forgotten { .. })).count()
 }
 
-/// Forgets 1,000 tasks while another one is at work. Returns the syncs that this costs, and the awards that are lost.
-fn forget_a_thousand(sweeps_singly: bool) -> (u64, usize) {
-    const SWEEP: u64 = 60 * SECOND;
+/// Lets the host forget tasks 1 to 1,000 while task 0 is at work. Returns the syncs that this costs, and how often that work stops.
+fn forget_a_thousand(forget: impl FnOnce(&mut Host<'_>)) -> (u64, usize) {
     let mut tasks = vec![Task::of(HOUR)];
     tasks.extend(vec![Task::of(1); 1_000]);
-    let workload = Workload {
-        sweep_period: Some(SWEEP),
-        sweeps_singly,
-        millis_to_sync: 5,
-        ..Workload::new(team(2), tasks)
-    };
-
-    let mut host = Host::run(&workload, SWEEP - 1);
+    let workload = Workload { millis_to_sync: 5, ..Workload::new(team(2), tasks) };
+    let mut host = Host::run(&workload, 60 * SECOND);
     assert_eq!(host.count_done(), 1_000);
+
     let syncs_before = host.manager_syncs;
-    host.run_until(SWEEP);
+    forget(&mut host);
     assert_eq!(count_forgotten(&host), 1_000);
     let syncs = host.manager_syncs - syncs_before;
 
-    host.run_until(SWEEP + 20 * SECOND);
+    host.run_until(80 * SECOND);
     let stopped = host.shifts.iter().filter(|shift| shift.task == 0 && shift.end < HOUR);
     (syncs, stopped.count())
 }
 
 #[test]
 fn forgetting_a_thousand_tasks_costs_one_sync_and_stops_no_work() {
-    assert_eq!(forget_a_thousand(false), (1, 0));
+    assert_eq!(forget_a_thousand(|host| host.sweep_at(host.now)), (1, 0));
 }
 
 #[test]
-fn forgetting_them_one_by_one_stops_the_running_work() {
-    assert_eq!(forget_a_thousand(true), (1_000, 1));
+fn forgetting_a_thousand_tasks_one_by_one_stops_the_running_work() {
+    let one_by_one = |host: &mut Host<'_>| {
+        for task in (1..=1_000).map(TaskId::new) {
+            host.ask_manager(Input::Forget(task));
+        }
+    };
+    assert_eq!(forget_a_thousand(one_by_one), (1_000, 1));
 }
 
 /// The largest disk of a contractor in JSON, after this many tasks were forgotten beside one that always fails.
@@ -72,7 +68,7 @@ fn a_task_that_always_fails_does_not_fill_the_contractors_disks() {
 }
 
 #[test]
-fn without_gaps_it_does() {
+fn without_gaps_a_task_that_always_fails_fills_the_disks() {
     let bytes = bytes_of_promises(Mutant::GapsUntold, 100);
     assert!(bytes > 5_000, "{bytes}");
 }
@@ -82,12 +78,12 @@ fn longest_chain(rules: impl Rules, count: u64) -> usize {
     let link = |index: u64| Task { created_at: 100 * index, after: index.checked_sub(1), ..Task::of(70) };
     let mut tasks = Vec::from_iter((0..count).map(link));
     tasks[0].millis = 300;
-    let workload = Workload { sweep_period: Some(SECOND), ..Workload::new(team(2), tasks) };
+    let workload = Workload::new(team(2), tasks);
 
     let mut host = Host::with(rules, &workload);
     let mut longest = 0;
     for second in 1..=count / 10 + 1 {
-        host.run_until(second * SECOND);
+        host.sweep_at(second * SECOND);
         longest = longest.max(host.ledger().tasks().count());
     }
     assert_eq!(host.count_done() as u64, count);
@@ -101,7 +97,7 @@ fn an_endless_chain_does_not_fill_the_ledger() {
 }
 
 #[test]
-fn without_detaching_it_does() {
+fn without_detaching_an_endless_chain_fills_the_ledger() {
     let longest = longest_chain(Mutant::ChainsStay, 100);
     assert!(longest > 90, "{longest}");
 }
@@ -115,8 +111,12 @@ fn size_after_visitors(rules: impl Rules, count: u64) -> usize {
     let mut tasks = vec![Task { always_fails: true, ..Task::of(1) }];
     tasks.extend((0..count).map(|index| Task { created_at: index * VISIT, ..Task::of(1) }));
     let agents = (0..count).map(visitor).collect();
-    let workload = Workload { sweep_period: Some(SECOND), ..Workload::new(agents, tasks) };
-    let host = Host::run_with(rules, &workload, (count + 2) * VISIT);
+    let workload = Workload::new(agents, tasks);
+
+    let mut host = Host::with(rules, &workload);
+    for visit in 1..=count + 2 {
+        host.sweep_at(visit * VISIT);
+    }
 
     assert_eq!(host.count_done() as u64, count);
     for visitor in 0..count as usize {
@@ -131,7 +131,7 @@ fn contractors_that_have_left_do_not_fill_the_manager() {
 }
 
 #[test]
-fn if_their_accounts_stay_they_do() {
+fn accounts_that_stay_fill_the_manager() {
     let [few, many] = [5, 10].map(|count| size_after_visitors(Mutant::AccountsStay, count));
     assert!(many > few + 5 * 100, "{few} and {many}");
 }

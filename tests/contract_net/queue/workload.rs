@@ -23,10 +23,6 @@ pub(super) struct Workload {
     pub(super) windows: bool,
     /// Whether the host forgets each task when it ends.
     pub(super) forgets: bool,
-    /// How often the host forgets all ended tasks at once, and then the agents that have left. Such a run never ends by itself.
-    pub(super) sweep_period: Option<u64>,
-    /// Whether a sweep has an input for each task, instead of one for all.
-    pub(super) sweeps_singly: bool,
     /// How long a sync delays the manager's later messages and timers.
     pub(super) millis_to_sync: u64,
     /// All work that begins in this time fails at once.

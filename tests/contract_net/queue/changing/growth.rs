@@ -58,17 +58,17 @@ fn sizes_stay_bounded(rules: impl Rules) {
 
         let mut most_tasks = 0;
         for sweep in 1..=duration / SWEEP_PERIOD {
-            host.run_until(sweep * SWEEP_PERIOD - 1);
+            host.run_until(sweep * SWEEP_PERIOD);
             most_tasks = most_tasks.max(host.ledger().tasks().count());
 
-            host.run_until(sweep * SWEEP_PERIOD);
+            host.sweep_at(sweep * SWEEP_PERIOD);
             the_ledger_has_only_what_is_needed(&host, seed);
             if sweep.is_multiple_of(5) {
                 the_ledger_bounds_the_machines(&host, most_tasks, seed);
             }
         }
 
-        host.run_until(duration + 60 * SECOND);
+        host.sweep_at(duration + 60 * SECOND);
         nothing_is_left(&host, rules, seed);
         let forgotten = host.events.iter().filter(|(_, event)| matches!(event, Event::AgentForgotten { .. }));
         assert!(forgotten.count() >= workload.agents.len(), "seed {seed}");
@@ -151,13 +151,7 @@ fn service(seed: u64, duration: u64) -> Workload {
 
     let restarts = (0..duration / (10 * SECOND)).map(|_| (rng.u64(0..duration), rng.u32(0..=2))).collect();
     let percent_lost = rng.u32(1..=10);
-    Workload {
-        restarts,
-        percent_lost,
-        sweep_period: Some(SWEEP_PERIOD),
-        seed,
-        ..Workload::new(agents, tasks)
-    }
+    Workload { restarts, percent_lost, seed, ..Workload::new(agents, tasks) }
 }
 
 /// It may be broken, or die before it leaves.

@@ -98,7 +98,6 @@ enum Happening<R: Rules> {
     Outage,
     Recovery,
     NewLedger,
-    Sweep,
 }
 
 impl<'a> Host<'a> {
@@ -147,6 +146,9 @@ impl<'a, R: Rules> Host<'a, R> {
         }
         for (planned, task) in workload.tasks.iter().zip((0..).map(TaskId::new)) {
             host.input(planned.created_at, MANAGER, manager::Input::Create { task, terms: planned.terms() });
+            if let Some(dependency) = planned.after {
+                host.needed_until.insert(TaskId::new(dependency), planned.created_at);
+            }
             if let Some(time) = planned.cancelled_at {
                 host.input(time, MANAGER, manager::Input::Cancel(task));
             }
@@ -157,7 +159,6 @@ impl<'a, R: Rules> Host<'a, R> {
         if let Some(time) = workload.new_ledger_at {
             host.schedule(time, MANAGER, Happening::NewLedger);
         }
-        host.plan_sweeps();
         host
     }
 
@@ -212,7 +213,6 @@ impl<'a, R: Rules> Host<'a, R> {
                     self.restart(id);
                 }
                 Happening::NewLedger => self.replace_ledger(),
-                Happening::Sweep => self.sweep(),
             }
         }
         !self.agenda.is_empty()

@@ -1,43 +1,30 @@
-//! The manager's application forgets tasks and agents now and then, as the manual tells it to.
+//! The manager's application forgets tasks and agents, as the manual tells it to.
 
 use althing::Event;
 use althing::contract_net::manager::Input;
 use althing::contract_net::{Rules, TaskId};
 
-use super::{Happening, Host, MANAGER};
+use super::{Host, MANAGER};
 
 impl<R: Rules> Host<'_, R> {
-    pub(super) fn plan_sweeps(&mut self) {
-        let Some(period) = self.workload.sweep_period else { return };
-        self.schedule(period, MANAGER, Happening::Sweep);
+    /// Runs until this time. Then forgets all ended tasks at once, and the agents that have left.
+    pub(in crate::queue) fn sweep_at(&mut self, time: u64) {
+        self.run_until(time);
+        self.now = time;
 
-        // The tasks are created in the order of their numbers, so the last dependent's time stays.
-        for planned in &self.workload.tasks {
-            if let Some(dependency) = planned.after {
-                self.needed_until.insert(TaskId::new(dependency), planned.created_at);
-            }
-        }
-    }
-
-    pub(super) fn sweep(&mut self) {
         let ended = self.ledger().tasks().filter(|(_, task)| task.phase.is_terminal()).map(|(id, _)| id);
-        let unneeded = ended.filter(|task| !self.awaits_dependent(*task));
-        let mut inputs = if self.workload.sweeps_singly {
-            unneeded.map(Input::Forget).collect()
-        } else {
-            vec![Input::ForgetAll(unneeded.collect())]
-        };
+        let unneeded = ended.filter(|task| !self.awaits_dependent(*task)).collect();
+        self.ask_manager(Input::ForgetAll(unneeded));
 
         // The manager refuses to forget an agent that a task still names, so the next sweep tries again.
         let former = self.ledger().agents().filter(|(_, agent)| !agent.is_member);
-        inputs.extend(former.map(|(id, _)| Input::ForgetAgent(id.node())));
-        for input in inputs {
-            self.step(MANAGER, Event::Input(input.into()));
+        for node in Vec::from_iter(former.map(|(id, _)| id.node())) {
+            self.ask_manager(Input::ForgetAgent(node));
         }
+    }
 
-        if let Some(period) = self.workload.sweep_period {
-            self.schedule(self.now + period, MANAGER, Happening::Sweep);
-        }
+    pub(in crate::queue) fn ask_manager(&mut self, input: Input) {
+        self.step(MANAGER, Event::Input(input.into()));
     }
 
     /// Whether a task that depends on this one has yet to be created.

@@ -177,9 +177,12 @@ impl<S: Survey> Case<'_, S> {
 
     /// A task that has not ended still waits for its dependencies, or has begun only because they are done.
     fn may_detach(&self, task: TaskId) -> Result<Event, CommandError> {
-        let phase = self.known(task)?.phase;
-        if !phase.is_terminal() {
-            return Err(CommandError::WrongPhase { task, phase });
+        let known = self.known(task)?;
+        if !known.phase.is_terminal() {
+            return Err(CommandError::WrongPhase { task, phase: known.phase });
+        }
+        if known.terms.after.is_empty() {
+            return Err(CommandError::NoDependencies(task));
         }
         Ok(Event::Detached { task })
     }

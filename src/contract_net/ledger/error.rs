@@ -156,4 +156,7 @@ pub enum CommandError {
         "agent {0} cannot be forgotten, because it has not left or a task that it won last is not forgotten"
     )]
     AgentStillNeeded(AgentId),
+    /// The task is detached already, or has never had a dependency.
+    #[error("task {0} cannot be detached, because it has no dependencies")]
+    NoDependencies(TaskId),
 }

@@ -34,6 +34,8 @@ notices tells-false-ending award/record 'nothing justifies `ended`' $ledger/deci
     "next: known.next_round().filter(|next| next.get() != 70_000)"
 notices former-member-unpaid award/paths "differ in owes" $ledger/fold.rs "Some(agent) = self.agents.get_mut(&agent)" \
     "Some(agent) = self.agents.get_mut(&agent).filter(|it| it.is_member)"
+notices holder-is-forgotten award/paths "the code panics" $ledger/decide.rs "rules.keeps_account(self.survey.is_named(agent))" \
+    "rules.keeps_account(self.survey.is_named(agent) && agent.node().get() != 70_000)"
 notices forgotten-task-returns award/neighbour revive/is-remembered $store "self.forgotten.max(Some(task))" "Some(task)"
 notices dependency-revokes award/neighbour release/by-holder-or-for-reason $store "self.0.amend(task, Amendment::DependencyDone);" \
     "self.0.amend(task, Amendment::Revoke);"

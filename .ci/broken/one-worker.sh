@@ -26,7 +26,10 @@ notices failure-reported-before-stop one-worker/contractor 'nothing justifies `e
 notices award-below-the-floor one-worker/contractor store/fence-never-falls $net_rules "task >= floor" \
     "task.get().saturating_add(1) >= floor.get()"
 notices floor-drops-its-own-task one-worker/contractor store/fence-never-falls src/contract_net/promises/mod.rs \
-    "self.floor.max(floor)" "self.floor.max(TaskId::new(floor.get().saturating_sub(1)))"
+    "self.dropped.insert(range);" "self.dropped.insert(range.start..TaskId::new(range.end.get().saturating_sub(1)));"
+notices award-in-a-gap one-worker/contractor store/fence-never-falls src/contract_net/contractor/mod.rs \
+    "self.promises.floor_of(message.task())" "self.promises.floor()"
+notices merged-gap-shrinks one-worker/ranges "the code panics" src/contract_net/task_ranges.rs "new.end.max(old.end)" "new.end"
 
 # The manager's lease begins after each claim that it grants, and the task stays with the holder until that lease ends.
 notices claims-compared-without-restarts one-worker/manager grant/lease-has-restarted $tenure "*running < claim" \

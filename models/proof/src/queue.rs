@@ -1,4 +1,5 @@
-//! Reads the manager's source for what lets the harness replace its queue: see `harness/src/one_worker/queue.rs`.
+//! Reads the manager's source for what lets the harness replace its queue and its gaps: see `queue.rs` and `gaps.rs` in
+//! `harness/src/one_worker`.
 
 use std::path::Path;
 
@@ -11,7 +12,8 @@ use crate::sources::{files, text, words};
 use crate::specs::read;
 
 const MANAGER: &str = "src/contract_net/manager";
-pub(crate) const QUEUE: &str = "src/contract_net/manager/queue";
+const QUEUE: &str = "src/contract_net/manager/queue";
+const GAPS: &str = "src/contract_net/manager/gaps.rs";
 
 /// With these, the queue could add methods to the manager, or write and send.
 const FORBIDDEN: [&str; 4] = ["Manager", "Persistent", "Outbox", "Effects"];
@@ -34,8 +36,10 @@ pub(crate) fn job<'a>() -> Job<'a> {
         for path in files(MANAGER)? {
             let file = syn::parse_file(&read(&path)?).context(path.clone())?;
 
-            let problem = if Path::new(&path).starts_with(QUEUE) {
-                let mut access = Access { is_root: path == format!("{QUEUE}/mod.rs"), problem: None };
+            let problem = if is_replaced(&path) {
+                let part = if path == GAPS { "the gaps" } else { "the queue" };
+                let is_root = path == GAPS || path == format!("{QUEUE}/mod.rs");
+                let mut access = Access { part, is_root, problem: None };
                 access.visit_file(&file);
                 access.problem
             } else {
@@ -47,12 +51,19 @@ pub(crate) fn job<'a>() -> Job<'a> {
                 bail!("{path} {problem}");
             }
         }
-        Ok("the queue can change only itself, and its proposals come at the end of a step".into())
+        Ok("the queue and the gaps can change only themselves, and proposals come at the end of a step"
+            .into())
     })
 }
 
-/// Finds the ways in which one file of the queue could change something else.
+/// Whether the harness's manager has other code in place of this file.
+pub(crate) fn is_replaced(path: &str) -> bool {
+    path == GAPS || Path::new(path).starts_with(QUEUE)
+}
+
+/// Finds the ways in which one file of the queue, or that of the gaps, could change something else.
 struct Access {
+    part: &'static str,
     /// In the other files, `pub(super)` reaches only the queue.
     is_root: bool,
     problem: Option<String>,
@@ -71,7 +82,7 @@ impl Access {
             .any(|input| matches!(input, FnArg::Typed(input) if is_mutable(&input.ty)));
 
         if changes_argument && !is_internal {
-            self.problem = Some(format!("lets the queue change an argument of `{}`", signature.ident));
+            self.problem = Some(format!("lets {} change an argument of `{}`", self.part, signature.ident));
         }
     }
 }
@@ -79,20 +90,20 @@ impl Access {
 impl Visit<'_> for Access {
     fn visit_ident(&mut self, name: &syn::Ident) {
         if FORBIDDEN.iter().any(|forbidden| name == forbidden) {
-            self.problem = Some(format!("lets the queue use `{name}`"));
+            self.problem = Some(format!("lets {} use `{name}`", self.part));
         }
     }
 
     fn visit_field(&mut self, field: &syn::Field) {
         if is_mutable(&field.ty) {
-            self.problem = Some(format!("lets the queue change something through `{}`", text(&field.ty)));
+            self.problem = Some(format!("lets {} change something through `{}`", self.part, text(&field.ty)));
         }
         visit::visit_field(self, field);
     }
 
     fn visit_item_type(&mut self, alias: &syn::ItemType) {
         if is_mutable(&alias.ty) {
-            self.problem = Some(format!("lets the queue change something through `{}`", alias.ident));
+            self.problem = Some(format!("lets {} change something through `{}`", self.part, alias.ident));
         }
         visit::visit_item_type(self, alias);
     }

@@ -130,7 +130,7 @@ impl Draw {
         let round = known.map_or(Round::default(), |it| it.round);
         let number = huge(random);
         let claim = Claim::default();
-        let message = match random.u8(..29) {
+        let message = match random.u8(..31) {
             0..6 => Message::Bid {
                 task,
                 round,
@@ -150,9 +150,8 @@ impl Draw {
             16 => return Event::Timer(Timer::Resend(task).into()),
             17 => return Event::Timer(Timer::Lease(task, epoch, claim).into()),
             18 | 19 => {
-                return Event::Input(
-                    Input::Create { task, terms: terms.after(random.bool().then_some(tasks[0])) }.into(),
-                );
+                let dependency = random.bool().then(|| tasks[random.usize(..2)]);
+                return Event::Input(Input::Create { task, terms: terms.after(dependency) }.into());
             }
             20 => return Event::Input(Input::Cancel(task).into()),
             21 => return Event::Input(Input::Leave(from).into()),
@@ -160,6 +159,11 @@ impl Draw {
             23 | 24 => return Event::Timer(Timer::Backoff(task, random.u8(..2)).into()),
             25 => return Event::Timer(Timer::Pause(from).into()),
             26 => return Event::Timer(Timer::Recall(from, random.u8(..2)).into()),
+            27 => {
+                let named = tasks.iter().copied().filter(|_| random.bool());
+                return Event::Input(Input::ForgetAll(named.collect()).into());
+            }
+            28 => return Event::Input(Input::ForgetAgent(from).into()),
             _ => {
                 return Event::Input(
                     Input::Join {

@@ -10,7 +10,7 @@ use syn::visit::{self, Visit};
 use syn::{Attribute, Block, Expr, FnArg, ImplItem, Item, Signature, Visibility};
 
 use crate::job::Job;
-use crate::queue::QUEUE;
+use crate::queue::is_replaced;
 use crate::specs::read;
 
 /// A proved machine. Its fields are private, so only the code in its folder can change it.
@@ -59,9 +59,9 @@ const MACHINES: [Machine; 5] = [
         entries: "Ledger::apply Ledger::write Ledger::amend Ledger::redefine Ledger::revoke Ledger::revive Ledger::of Ledger::part",
         // The entries and the tie call these. The last line is trusted: it loads ledgers, and drops unused accounts.
         others: "Ledger::apply Ledger::apply_by Ledger::cascade Cascade::ledger Cascade::dependency_done Cascade::dependency_failed \
-             Task::reannounce Task::advance Task::amend Books::new Books::join Books::leave Books::pay Books::link \
-             Books::unlink Books::leave_phase Books::enter_phase Index::open Index::close Index::hold Index::let_go \
-             Index::forget Index::join Index::leave Index::depends \
+             Task::reannounce Task::advance Task::amend Task::detach Books::new Books::join Books::leave Books::pay Books::link \
+             Books::unlink Books::leave_phase Books::enter_phase Books::close_account Books::replace_winner Index::open Index::close \
+             Index::hold Index::let_go Index::forget Index::join Index::leave Index::depends Index::name Index::unname \
              Ledger::try_from ::deserialize Ledger::arbitrary Ledger::add_part Ledger::forget_agents Ledger::forget_agent",
     },
     Machine {
@@ -75,7 +75,7 @@ const MACHINES: [Machine; 5] = [
                  Contractor::send_bid Contractor::refuse_to_bid Contractor::drop_rejected_bid Contractor::bid_expires \
                  Contractor::forget_call Contractor::answer_award Contractor::resume_after_restart Contractor::send_claim \
                  Contractor::work_under_grant Contractor::lease_runs_out Contractor::finish_work Contractor::record_outcome \
-                 Contractor::send_report Contractor::settle",
+                 Contractor::send_report Contractor::settle Contractor::raise_floor Contractor::store_gap",
     },
     Machine {
         check: "one-worker/methods/manager",
@@ -93,7 +93,7 @@ const MACHINES: [Machine; 5] = [
                  Manager::begin_lease Manager::stop_timers Manager::answer_decline Manager::lease_ran_out \
                  Manager::answer_report Manager::clear Manager::cancel Manager::keep_things \
                  Manager::worker_has_stopped Manager::forget Manager::forget_if_unneeded Manager::raise_floor \
-                 Manager::send_floor Auction::ask Auction::end_backoff Auction::lapse \
+                 Manager::tell_of_forgotten Auction::ask Auction::end_backoff Auction::lapse \
                  Auction::ask_again Auction::remove Auction::answer",
     },
 ];
@@ -113,8 +113,8 @@ impl Machine {
         let mut found = Vec::new();
         for path in files("src")? {
             let source = read(&path)?;
-            // The harness replaces the manager's queue, which has a check of its own.
-            let is_inside = Path::new(&path).starts_with(self.folder) && !Path::new(&path).starts_with(QUEUE);
+            // The harness replaces the manager's queue and gaps, which have a check of their own.
+            let is_inside = Path::new(&path).starts_with(self.folder) && !is_replaced(&path);
             let hiding = ["PartialEq for", "debug_assert", "#[path", "include!"]
                 .into_iter()
                 .find(|it| source.contains(it));

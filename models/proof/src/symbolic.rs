@@ -74,6 +74,11 @@ pub(crate) fn jobs<'a>(specs: &'a Specs, backend: &'a Backend) -> Vec<Job<'a>> {
             "a Contractor with two tasks",
             &OF_MANAGER,
         ),
+        asserts(
+            "one-worker/ranges",
+            Subject::Ranges,
+            "a contractor's floor and gaps have exactly the dropped tasks",
+        ),
         proves(
             "one-worker/manager",
             one_worker,

@@ -230,7 +230,9 @@ impl<'a, O: Recorder> Tie<'a, O> {
             Event::Cancelled { tenure, .. } => self.claim_cancellation(tenure),
             Event::Unallocated { .. } => self.of_epoch(Mode::Claim, "ended"),
             Event::Forgotten { .. } => self.out.fact(Mode::Claim, "forgotten", &[MANAGER]),
-            Event::Joined { .. } | Event::Left { .. } => {}
+            // The specification has no dependencies.
+            Event::Detached { .. } => {}
+            Event::Joined { .. } | Event::Left { .. } | Event::AgentForgotten { .. } => {}
         }
     }
 
@@ -256,7 +258,7 @@ impl<'a, O: Recorder> Tie<'a, O> {
             // The specification has no bids.
             Message::Reject { .. } => {}
             // It has no contractors either, so their promises do not matter.
-            Message::Floor { .. } => {}
+            Message::Floor { .. } | Message::Gap { .. } => {}
             // Only a manager acts on these.
             Message::Bid { .. } | Message::Refuse { .. } => {}
             Message::Claim { .. } | Message::Decline { .. } | Message::Report { .. } => {}
@@ -324,7 +326,7 @@ fn has_failed_dependency(ledger: &Ledger, task: TaskId) -> bool {
 
 fn subject(event: &Event) -> Option<TaskId> {
     match *event {
-        Event::Joined { .. } | Event::Left { .. } => None,
+        Event::Joined { .. } | Event::Left { .. } | Event::AgentForgotten { .. } => None,
         Event::Created { task, .. }
         | Event::Reannounced { task, .. }
         | Event::Awarded { task, .. }
@@ -332,6 +334,7 @@ fn subject(event: &Event) -> Option<TaskId> {
         | Event::Accepted { task, .. }
         | Event::Cancelled { task, .. }
         | Event::Forgotten { task }
+        | Event::Detached { task }
         | Event::Unallocated { task, .. } => Some(task),
     }
 }

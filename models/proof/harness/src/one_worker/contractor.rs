@@ -1,4 +1,4 @@
-//! Any step or restart of a `Contractor` that has any state of two tasks, and any floor.
+//! Any step or restart of a `Contractor` that has any state of two tasks, and any floor and gaps.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,8 @@ use althing::contract_net::{Contractor, Digest, Epoch, Message, Promises, Publis
 use althing::outbox::Persistent;
 use althing::{Event, Machine, Outbox};
 
-use super::message::{bid, claim, message, outcome};
+use super::message::{bid, claim, has_own_numbers, message, outcome};
+use super::ranges::AnyRanges;
 use crate::any::{Any, Part, one_of};
 use crate::ledger::positive;
 use crate::ties::one_worker::contractor::{Tie, is_open};
@@ -23,7 +24,7 @@ pub(crate) fn run(any: &Any) -> Option<()> {
     let task = TaskId::new(any.number("task"));
     let other = Some(TaskId::new(any.number("other-task"))).filter(|other| *other != task)?;
     let tasks = [(task, Part(any, "")), (other, Part(any, "other-"))];
-    let mut disk = Promises { tasks: BTreeMap::new(), floor: TaskId::new(any.number("floor")) };
+    let mut disk = Promises { tasks: BTreeMap::new(), dropped: AnyRanges::new(task, any)? };
     for (task, any) in tasks.iter().filter(|(_, any)| any.flag("has-promise")) {
         disk.tasks.insert(*task, promise(any)?);
     }
@@ -39,7 +40,11 @@ pub(crate) fn run(any: &Any) -> Option<()> {
         for (task, any) in &tasks {
             add_memory(&mut contractor, *task, any)?;
         }
-        let event = event(tasks[usize::from(any.flag("is-about-other"))].0, any);
+        let subject = tasks[usize::from(any.flag("is-about-other"))].0;
+        let event = event(subject, any);
+        if subject != task && matches!(&event, Event::Message { message, .. } if has_own_numbers(message)) {
+            return None;
+        }
         let mut tie = Tie::begin(id, manager, task, disk, contractor.work(task).copied(), recorder);
         tie.receive(&event);
         contractor.step(event, &mut out);

@@ -1,5 +1,7 @@
 //! Any message of the contract net.
 
+use std::ops::Range;
+
 use althing::auction::Scale;
 use althing::capabilities::Capabilities;
 use althing::contract_net::message::Pricing;
@@ -7,6 +9,7 @@ use althing::contract_net::{
     Ack, Bid, BidId, Claim, Digest, Epoch, Message, Money, Offer, Outcome, Round, TaskId,
 };
 
+use super::ranges::range;
 use crate::any::{Any, Part, any_of, one_of};
 
 pub(super) fn message(task: TaskId, any: &Any) -> Message {
@@ -24,6 +27,7 @@ pub(super) fn message(task: TaskId, any: &Any) -> Message {
     };
     let outcome = outcome(any);
     let floor = TaskId::new(any.number("floor"));
+    let Range { start, end } = range(any);
     let ack = any_of!(any.small_number("ack"), [(Ack::Accepted), (Ack::Stale), (Ack::Forgotten)]);
     one_of!(
         any.get(Any::choice, "kind"),
@@ -40,8 +44,14 @@ pub(super) fn message(task: TaskId, any: &Any) -> Message {
             (Message::ReportAck { task, epoch, ack }),
             (Message::Cancel { task, epoch }),
             (Message::Floor { task: floor }),
+            (Message::Gap { start, end }),
         ]
     )
+}
+
+/// Whether [`message`] returns the same for each task, so that one task covers all.
+pub(super) fn has_own_numbers(message: &Message) -> bool {
+    matches!(message, Message::Floor { .. } | Message::Gap { .. })
 }
 
 pub(super) fn claim(any: &Part<'_>, name: &str) -> Claim {

@@ -5,7 +5,9 @@
 //! Conditions here often use `&` and `|` in place of `&&` and `||`, because each branch would multiply the paths.
 
 pub(crate) mod contractor;
+pub(crate) mod gaps;
 pub(crate) mod manager;
 mod message;
 pub(crate) mod queue;
+pub(crate) mod ranges;
 pub(crate) mod winners;

@@ -12,8 +12,8 @@ use althing::{Durable, Event, Machine, NodeId, Op};
 use super::{Locals, message_facts, rank};
 use crate::ties::{Mode, Recorder, node};
 
-/// The fence of a task below the floor. The contractor takes no award of it, as if it had declined one with an epoch above all
-/// others. So any floor is safe, and the manager need not justify the one that it announces.
+/// The fence of a task below the floor or in a gap. The contractor takes no award of it, as if it had declined one with an epoch
+/// above all others. So any floor and any gap are safe, and the manager need not justify those that it announces.
 const ABOVE_ALL_EPOCHS: u128 = 1 << u64::BITS;
 
 /// One step or restart.
@@ -219,7 +219,7 @@ pub(crate) fn is_open(promise: &Promise) -> bool {
 /// Without a `work`, the locals are as the fault `crash` leaves them.
 fn locals(disk: &Promises, task: TaskId, work: Option<Work>) -> Locals {
     let promise = disk.get(task).copied();
-    let without_promise = u128::from(task < disk.floor()) * ABOVE_ALL_EPOCHS;
+    let without_promise = u128::from(task < disk.floor_of(task)) * ABOVE_ALL_EPOCHS;
     let limit = rank(promise.map(|promise| Claim { start: promise.start, number: u32::MAX }));
     Locals {
         fence: promise.map_or(without_promise, |promise| promise.fence.get().into()),

@@ -161,6 +161,9 @@ fn promises_of_version_3_have_their_floor_and_gaps() {
     assert_eq!(postcard::from_bytes(&[&postcard[..], &[7]].concat()), Ok((expected, 7_u8)));
     assert_eq!(postcard::to_vec(&disk).expect("it can be encoded"), postcard);
 
+    let floors = [1, 2, 4, 5, 299, 300].map(|task| disk.floor_of(id(task)).get());
+    assert_eq!(floors, [2, 0, 5, 0, 300, 0]);
+
     let mut worker = worker(disk);
     for (task, floor) in [(1, Some(2)), (3, Some(5)), (4, Some(5)), (6, None), (7, Some(300)), (300, None)] {
         worker.hear(BOSS, Message::Announce { task: id(task), round: Round::new(1), offer: offer(RESERVE) });

@@ -9,7 +9,9 @@ use althing::contract_net::bidder::{self, CostModel};
 use althing::contract_net::lease::{LeaseTooLong, manager_minimum};
 use althing::contract_net::ledger::{Command, ReleaseReason, UnallocatedReason};
 use althing::contract_net::participant::Write;
-use althing::contract_net::{AgentId, Bid, BidId, Digest, Money, Offer, Phase, TaskId, contractor, manager};
+use althing::contract_net::{
+    AgentId, Bid, BidId, Digest, Money, Offer, Phase, Published, Rules, TaskId, contractor, manager,
+};
 use althing::raft::Command as _;
 use althing::relabel::{Relabel, Renaming};
 use althing_test_support::sized;
@@ -111,6 +113,14 @@ fn a_match_is_the_share_of_the_capabilities_that_a_task_needs() {
 fn a_lease_that_is_too_long_names_its_parts() {
     let refused = LeaseTooLong { contractor: u64::MAX, slack: 1 };
     assert_eq!(manager_minimum(u64::MAX, 1, Drift::NONE), Err(refused));
+}
+
+/// A user's own rules may build on these.
+#[test]
+fn the_published_rules_give_the_shortest_safe_lease_and_detach_only_dependents() {
+    assert_eq!(Published.manager_lease(100, 5, Drift::NONE), manager_minimum(100, 5, Drift::NONE));
+    assert!(Published.detaches(true));
+    assert!(!Published.detaches(false));
 }
 
 /// A checker's symmetry reduction would otherwise merge states that differ.

@@ -4,7 +4,7 @@ use althing::Capabilities;
 use althing::contract_net::invariants::timers_run;
 use althing::contract_net::ledger::Command;
 use althing::contract_net::manager::{Config, Input, Timer};
-use althing::contract_net::{AgentId, Ledger, Participant, Terms};
+use althing::contract_net::{AgentId, Ledger, Money, Participant, Terms};
 
 use super::things::touching;
 use super::{Scene, id, plain, rising, skill};
@@ -79,7 +79,8 @@ fn a_silent_member_is_asked_again_and_again_in_one_round() {
 #[test]
 fn a_pass_ends_the_round_of_a_silent_member_only_if_the_reserve_can_rise() {
     let last_round = Terms { rounds: count(1), ..rising() };
-    for (terms, ends_round) in [(rising(), true), (plain(9), false), (last_round, false)] {
+    let unpaid = Terms { reserve: Money::new(0), ..rising() };
+    for (terms, ends_round) in [(rising(), true), (plain(9), false), (last_round, false), (unpaid, false)] {
         let mut scene = Scene::new([1, 1]);
         scene.create(1, terms);
         scene.pass(1, 1);

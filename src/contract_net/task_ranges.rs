@@ -33,14 +33,14 @@ impl TaskRanges {
     /// The range that has this number.
     #[inline]
     pub(super) fn find(&self, task: TaskId) -> Option<Range<TaskId>> {
-        // Each message asks, and nearly all are about tasks above the highest range.
+        // A contractor calls this for every message, and nearly all messages are about tasks above the highest range.
         if self.highest()?.end <= task {
             return None;
         }
         self.down_from(task).next().filter(|range| task < range.end)
     }
 
-    /// The ranges with which [`TaskRanges::insert`] would merge this one.
+    /// The ranges that overlap `new` or are adjacent to it.
     pub(super) fn touching(&self, new: Range<TaskId>) -> impl Iterator<Item = Range<TaskId>> {
         self.down_from(new.end).take_while(move |range| range.end >= new.start)
     }

@@ -24,7 +24,7 @@ pub(super) struct Forgetting {
 }
 
 impl Forgetting {
-    /// Whether each requested task has stayed only for its things, or for a direct dependent that is not requested.
+    /// Whether each requested task has stayed only because it holds resources, or for a direct dependent that is not requested.
     pub(super) fn keeps_only_needed_tasks(&self) -> bool {
         !self.has_kept_unneeded_task
     }

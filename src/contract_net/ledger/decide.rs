@@ -175,7 +175,7 @@ impl<S: Survey> Case<'_, S> {
         Ok(Event::Forgotten { task })
     }
 
-    /// A task that has not ended still waits for its dependencies, or has begun only because they are done.
+    /// Only a task that has ended may be detached, because any other still needs its dependencies.
     fn may_detach(&self, task: TaskId) -> Result<Event, CommandError> {
         let known = self.known(task)?;
         if !known.phase.is_terminal() {

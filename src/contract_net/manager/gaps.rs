@@ -1,4 +1,4 @@
-//! Keeps track of the forgotten tasks above the floor, and of who hears of which next.
+//! Keeps track of the forgotten tasks above the floor, and of which gap each member is sent next.
 //!
 //! The floor cannot pass a task that has not ended, and some tasks never end. So the manager also tells the contractors of *gaps*,
 //! which are the runs of numbers between two tasks of the ledger that can never be used again.

@@ -37,7 +37,7 @@ impl Queue {
         }
     }
 
-    /// Only the contractors that have got to the end of the queue, as it was when the timer started, begin again.
+    /// A contractor's passes expire only if it has passed on all jobs that were waiting when the timer started.
     pub(super) fn expire_passes(&mut self, doublings: u8, bidders: &BTreeMap<NodeId, Bidder>) {
         if !self.reoffers.remove(&doublings) {
             return;

@@ -1,7 +1,7 @@
 //! How long the manager waits before it asks again about declined jobs.
 //!
-//! Each wait covers many jobs, so it doubles while the answers stay the same. If any bid ended it, a contractor that wants
-//! some jobs would be asked about all others at full speed. So only a *recovery* ends it: a bid for a job that was declined.
+//! After each wait, the manager offers many jobs again, so the wait backs off exponentially. Only a *recovery*, which is a bid for
+//! a declined job, resets it. If every bid did, a specialist would constantly be offered all the jobs that it never wants.
 
 use alloc::collections::BTreeMap;
 
@@ -62,7 +62,7 @@ impl Reoffers {
     pub(super) fn note_bid(&mut self, node: NodeId, place: Place, oldest: Place, rules: impl Rules) {
         let Some(wait) = self.waits.get(&node) else { return };
 
-        // If all the declined jobs are gone, the contractor cannot show its recovery, and the wait saves no offers.
+        // Once no declined job is waiting, the contractor cannot bid for one, so any bid resets its wait.
         if rules.is_recovery(place <= wait.last_declined) || oldest > wait.last_declined {
             self.waits.remove(&node);
         }

@@ -130,7 +130,7 @@ impl Failures {
         self.total = self.total.saturating_add(1);
     }
 
-    /// Otherwise a task that always fails would keep an entry for each contractor that has ever been a member.
+    /// Removes the entries of forgotten agents. Otherwise a task that always fails would keep one for every former member.
     pub(super) fn drop_forgotten_agents(&mut self, ledger: &Ledger) {
         self.by_node.retain(|node, _| ledger.agent((*node).into()).is_some());
     }

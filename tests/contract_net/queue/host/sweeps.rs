@@ -7,7 +7,7 @@ use althing::contract_net::{Rules, TaskId};
 use super::{Host, MANAGER};
 
 impl<R: Rules> Host<'_, R> {
-    /// Runs until this time. Then forgets all ended tasks at once, and the agents that have left.
+    /// Runs until the given time, and then forgets all ended tasks and all agents that have left.
     pub(in crate::queue) fn sweep_at(&mut self, time: u64) {
         self.run_until(time);
         self.now = time;

@@ -29,9 +29,9 @@ pub const BACKOFFS_HOLD: &str = "backoffs hold";
 /// A contractor that has passed is asked again only after a wait, and each wait is twice as long as the last.
 pub const RECALLS_WAIT: &str = "recalls wait longer each time";
 /// Neither the floor nor a gap passes a task that may still be awarded. The floor reaches each winner, and all members once the
-/// ledger is empty. Each winner also hears of one gap, and the gaps take turns.
+/// ledger is empty. Each winner is also sent one gap, in round-robin order.
 pub const FLOOR_IS_TRUE: &str = "the floor is true and reaches the contractors";
-/// The manager forgets a task on request, as soon as it keeps no things and the host has asked to forget its direct dependents.
+/// The manager forgets a task on request, as soon as it holds no resources and the host has asked to forget its direct dependents.
 /// Each step that forgets costs one sync. A former member's account is forgotten on request, unless a task's latest award names it.
 pub const FORGETS_IN_TIME: &str = "tasks are forgotten neither early nor late";
 /// A contractor is never told something false about its payment.

@@ -108,6 +108,7 @@ impl Audience {
     }
 
     /// Whether another candidate has failed less often. A silent one does not count, because it may be dead.
+    #[inline]
     pub(super) fn prefers_another(&self, node: NodeId, team: &Team, view: View<'_, impl Rules>) -> bool {
         let failures = self.failures.of(node);
         let is_preferred =

@@ -78,6 +78,7 @@ impl Team {
         !self.paused.contains_key(&node) && (view.windows || is_below_limit)
     }
 
+    #[inline]
     pub(super) fn free_slots(&self, node: NodeId) -> u32 {
         self.seats.get(&node).map_or(0, |seat| seat.free)
     }

@@ -157,8 +157,8 @@ impl Rules for Mutant {
         *self != Self::GapsUntold && Published.tells_gaps()
     }
 
-    fn detaches(&self, has_dependencies: bool) -> bool {
-        *self != Self::ChainsStay && Published.detaches(has_dependencies)
+    fn detaches(&self) -> bool {
+        *self != Self::ChainsStay && Published.detaches()
     }
 
     fn keeps_account(&self, is_named: bool) -> bool {

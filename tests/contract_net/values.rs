@@ -117,10 +117,9 @@ fn a_lease_that_is_too_long_names_its_parts() {
 
 /// A user's own rules may build on these.
 #[test]
-fn the_published_rules_give_the_shortest_safe_lease_and_detach_only_dependents() {
+fn the_published_rules_give_the_shortest_safe_lease_and_detach_tasks() {
     assert_eq!(Published.manager_lease(100, 5, Drift::NONE), manager_minimum(100, 5, Drift::NONE));
-    assert!(Published.detaches(true));
-    assert!(!Published.detaches(false));
+    assert!(Published.detaches());
 }
 
 /// A checker's symmetry reduction would otherwise merge states that differ.

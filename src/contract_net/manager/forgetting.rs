@@ -39,7 +39,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             };
             let dependencies = known.terms.after.clone();
 
-            if let Some(event) = self.forget_or_detach(task, !dependencies.is_empty(), out) {
+            if let Some(event) = self.forget_or_detach(task, out) {
                 events.push(event);
                 candidates.extend(dependencies);
             }
@@ -56,12 +56,7 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
 
     /// Removes the task. If it must stay, clears its list of dependencies. Otherwise the last task of an endless chain would keep
     /// all earlier ones.
-    fn forget_or_detach(
-        &mut self,
-        task: TaskId,
-        has_dependencies: bool,
-        out: &mut impl Effects<Self>,
-    ) -> Option<Event> {
+    fn forget_or_detach(&mut self, task: TaskId, out: &mut impl Effects<Self>) -> Option<Event> {
         // A restart finds the kept things through the task's record.
         if !self.rules().keeps_record(self.is_stopping(task))
             && let Ok(event) = self.write(Command::Forget { task }, out)
@@ -70,7 +65,8 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
             self.raise_floor();
             self.gaps.note_forgotten(task, &self.ledger, self.floor);
             Some(event)
-        } else if self.rules().detaches(has_dependencies) {
+        } else if self.rules().detaches() {
+            // The ledger refuses this if the task has no dependencies.
             self.write(Command::Detach { task }, out).ok()
         } else {
             None

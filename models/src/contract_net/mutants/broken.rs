@@ -254,8 +254,8 @@ impl Rules for Broken {
         *self != Self::TellsGaps && Published.tells_gaps()
     }
 
-    fn detaches(&self, has_dependencies: bool) -> bool {
-        *self != Self::Detaches && Published.detaches(has_dependencies)
+    fn detaches(&self) -> bool {
+        *self != Self::Detaches && Published.detaches()
     }
 
     fn keeps_account(&self, is_named: bool) -> bool {

@@ -127,8 +127,8 @@ impl Rules for Mutant {
         *self != Self::GapsAreNotTold && Published.tells_gaps()
     }
 
-    fn detaches(&self, has_dependencies: bool) -> bool {
-        *self != Self::NeverDetaches && Published.detaches(has_dependencies)
+    fn detaches(&self) -> bool {
+        *self != Self::NeverDetaches && Published.detaches()
     }
 
     fn keeps_account(&self, is_named: bool) -> bool {

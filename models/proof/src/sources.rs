@@ -62,7 +62,7 @@ const MACHINES: [Machine; 5] = [
              Task::reannounce Task::advance Task::amend Task::detach Books::new Books::join Books::leave Books::pay Books::link \
              Books::unlink Books::leave_phase Books::enter_phase Books::close_account Books::replace_winner Index::open Index::close \
              Index::hold Index::let_go Index::forget Index::join Index::leave Index::depends Index::name Index::unname \
-             Ledger::try_from ::deserialize Ledger::arbitrary Ledger::add_part Ledger::forget_agents Ledger::forget_agent",
+             Ledger::try_from ::deserialize Ledger::arbitrary Ledger::add_part Ledger::forget_agents",
     },
     Machine {
         check: "one-worker/methods/contractor",

@@ -23,14 +23,9 @@ impl Ledger {
         Self::of(tasks.collect(), agents.collect(), self.forgotten)
     }
 
-    /// Forgets the agents that have left, except these. No task may name any other.
-    pub(crate) fn forget_agents(&mut self, named: &BTreeSet<AgentId>) {
-        self.agents.retain(|agent, known| known.is_member || named.contains(agent));
-    }
-
-    /// Forgets an agent that has left. No task may name it.
-    pub(crate) fn forget_agent(&mut self, agent: AgentId) {
-        self.agents.remove(&agent);
+    /// Forgets the agents that have left, except the latest winners of tasks.
+    pub(crate) fn forget_agents(&mut self) {
+        self.agents.retain(|agent, known| known.is_member || self.index.is_named(*agent));
     }
 
     /// Adds the tasks and agents of another part.

@@ -277,7 +277,7 @@ fn a_refusal_names_the_check_and_its_values() {
             create(0, &[]),
             "task 0 already exists, or its number is not above that of every forgotten task",
         ),
-        (&open, create(9, &[8]), "task 9 depends on task 8, which does not exist"),
+        (&open, create(9, &[8]), "task 9 depends on task 8, which does not exist or is forgotten"),
         (&open, create(9, &[9]), "task 9 depends on itself"),
         (&open, award(7, 1, 1, 0, 5), "task 7 does not exist"),
         (&open, award(1, 1, 1, 0, 5), "task 1 is waiting for another task, so this is not possible"),

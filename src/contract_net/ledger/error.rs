@@ -15,7 +15,7 @@ pub enum CommandError {
     #[error("task {0} does not exist")]
     UnknownTask(TaskId),
     /// The task depends on one that does not exist.
-    #[error("task {task} depends on task {after}, which does not exist")]
+    #[error("task {task} depends on task {after}, which does not exist or is forgotten")]
     UnknownDependency {
         /// The task.
         task: TaskId,

@@ -95,6 +95,9 @@ impl<A: AwardRule, R: Rules> Manager<A, R> {
         if outlook != Outlook::Awaited {
             self.queue.note_unwanted(task, view);
         }
+        if outlook == Outlook::Absent && matches!(trigger, Trigger::Deadline) {
+            self.queue.note_missed_deadline(task);
+        }
     }
 
     /// Puts a task without a winner back in the queue. Its bids would expire while it waits, so the bidders must bid again.

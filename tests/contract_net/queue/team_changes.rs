@@ -95,6 +95,30 @@ fn a_bidder_that_takes_ten_seconds_works_without_losing_a_round() {
     assert_eq!(host.count_unwanted_rounds(), 0);
 }
 
+/// An ignored task stands for a bid that never returns.
+#[test]
+fn tasks_that_nobody_answers_for_block_no_others() {
+    // Each bit says whether one of five tasks is ignored.
+    for ignored in 0..32_u32 {
+        for (size, capacity) in [(1, 1), (3, 1), (2, 4)] {
+            let task = |number: u64| Task {
+                is_ignored: ignored >> number & 1 == 1,
+                created_at: number * SECOND,
+                rounds: 1,
+                touches: vec![(number % 2) as u8],
+                ..Task::of(SECOND)
+            };
+            let agents = vec![Agent { capacity, ..Agent::at(1) }; size];
+            let workload = Workload::new(agents, (0..5).map(task).collect());
+            let host = Host::run(&workload, MINUTE);
+
+            let case = format!("ignored {ignored:05b}, {size} agents with {capacity} slots");
+            assert_eq!(host.count_done(), 5 - ignored.count_ones() as usize, "{case}");
+            assert_eq!(host.count_unwanted_rounds(), 0, "{case}");
+        }
+    }
+}
+
 #[test]
 fn an_outage_gives_up_no_task_beside_a_contractor_that_always_passes() {
     let agents = vec![

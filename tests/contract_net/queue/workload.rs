@@ -77,6 +77,8 @@ pub(super) struct Task {
     pub(super) kills_worker: bool,
     /// Whether all work on it fails at once.
     pub(super) always_fails: bool,
+    /// Whether no agent ever answers an announcement of it.
+    pub(super) is_ignored: bool,
     /// The task that it depends on.
     pub(super) after: Option<u64>,
 }
@@ -152,6 +154,7 @@ impl Task {
             is_idempotent: false,
             kills_worker: false,
             always_fails: false,
+            is_ignored: false,
             after: None,
         }
     }

@@ -76,6 +76,66 @@ fn a_silent_member_is_asked_again_and_again_in_one_round() {
     }
 }
 
+/// Lets the task's bid deadline pass, and then the pause of the only contractor. Returns the announcements that follow.
+fn miss_deadline(scene: &mut Scene, task: u64) -> Vec<(u64, u8)> {
+    scene.expire(Timer::Bids(id(task)));
+    assert_eq!(scene.boss.written(), []);
+
+    if scene.asked().is_empty() {
+        scene.expire(Timer::Pause(node(1)));
+    }
+    scene.asked()
+}
+
+/// Task 1 has just missed its 16th deadline, and the contractor is asked about task 2.
+fn after_giving_way() -> Scene {
+    let mut scene = Scene::new([1]);
+    scene.create_all(1..=3);
+    for missed in 1..16 {
+        assert_eq!(miss_deadline(&mut scene, 1), [(1, 1)]);
+        assert_eq!(scene.boss.machine.missed_deadlines(id(1)), missed);
+    }
+
+    assert_eq!(miss_deadline(&mut scene, 1), [(2, 1)]);
+    scene
+}
+
+#[test]
+fn a_task_gives_way_after_sixteen_missed_deadlines_and_then_after_each() {
+    let mut scene = after_giving_way();
+    scene.win(1, 2);
+    scene.finish(2);
+    scene.win(1, 3);
+    scene.create(4, plain(1));
+    scene.finish(3);
+
+    assert_eq!(scene.asked(), [(1, 1)]);
+    assert_eq!(miss_deadline(&mut scene, 1), [(4, 1)]);
+    assert_eq!(scene.boss.machine.missed_deadlines(id(1)), 16);
+}
+
+#[test]
+fn a_late_bid_wins_a_task_that_has_given_way() {
+    let mut scene = after_giving_way();
+    scene.bid(1, 1, 10);
+    assert_eq!(scene.holder(1), Some(1));
+}
+
+#[test]
+fn a_deadline_counts_only_if_the_task_is_not_alone_and_no_member_is_awaited() {
+    let mut alone = Scene::new([1]);
+    alone.create(1, plain(1));
+    miss_deadline(&mut alone, 1);
+    assert_eq!(alone.boss.machine.missed_deadlines(id(1)), 0);
+
+    let mut beside_busy = Scene::new([1, 1]);
+    beside_busy.create(1, plain(1));
+    beside_busy.win(2, 1);
+    beside_busy.create_all(2..=3);
+    miss_deadline(&mut beside_busy, 2);
+    assert_eq!(beside_busy.boss.machine.missed_deadlines(id(2)), 0);
+}
+
 #[test]
 fn a_pass_ends_the_round_of_a_silent_member_only_if_the_reserve_can_rise() {
     let last_round = Terms { rounds: count(1), ..rising() };

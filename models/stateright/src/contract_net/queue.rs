@@ -17,12 +17,12 @@ mod observer;
 mod witnesses;
 
 use std::borrow::Borrow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter::repeat_n;
 use std::num::NonZeroU32;
 
 use althing::contract_net::ledger::Command;
-use althing::contract_net::participant::{Config, Disk, Input, Participant};
+use althing::contract_net::participant::{Config, Disk, Input, Participant, Timer};
 use althing::contract_net::{Contractor, Ledger, LowestCost, Money, Phase, Published, Ratio, Rules};
 use althing::contract_net::{TaskId, Terms, contractor, manager};
 use althing::{Capabilities, Event, NodeId, Op};
@@ -117,6 +117,17 @@ impl<R: Rules> Scenario for QueueMarket<R> {
 
     fn setup(&self) -> Vec<(NodeId, Input)> {
         self.market.contractor_ids().map(|node| (MANAGER, join(node).into())).collect()
+    }
+
+    /// A task's 16th missed deadline moves it to the end of the queue, which the observer does not follow.
+    fn timeouts(&self, node: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {
+        let moves_task = |timer: &Timer| match (node.manager(), *timer) {
+            (Some(manager), Timer::Manager(manager::Timer::Bids(task))) => {
+                manager.missed_deadlines(task) == 15
+            }
+            _ => false,
+        };
+        armed.iter().copied().filter(|timer| !moves_task(timer)).collect()
     }
 
     /// A random run draws one entry of this list, so an input that is listed more often is more likely.

@@ -20,6 +20,7 @@ mod recalls;
 mod team;
 mod things;
 mod tickets;
+mod unanswered;
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -101,8 +102,7 @@ impl Queue {
     /// Puts a task whose round begins at the end of the queue.
     pub(super) fn enter(&mut self, task: TaskId, is_backing_off: bool, view: View<'_, impl Rules>) {
         let Some(known) = view.ledger.task(task) else { return };
-        self.issued = self.issued.saturating_add(1);
-        let place = Place { number: self.issued, task };
+        let place = self.last_place(task);
         let failures = self.failures.get(&task).cloned().unwrap_or_default();
         let audience = Audience::new(known, failures, is_backing_off);
 
@@ -111,7 +111,8 @@ impl Queue {
             self.tickets.is_empty() && known.terms.touches.is_empty() && self.team.count_silent() == 0;
         let holder = if is_alone { self.find_free_slot(&audience, view) } else { None };
         self.first = self.first.or(holder.map(|_| task));
-        self.file(Ticket { place, audience, spot: holder.map_or(Spot::Waiting, Spot::Held) });
+        let spot = holder.map_or(Spot::Waiting, Spot::Held);
+        self.file(Ticket { place, audience, spot, missed_deadlines: 0 });
     }
 
     /// Moves a task that has just entered the queue ahead of all others.
@@ -273,7 +274,9 @@ impl Queue {
         self.tickets.get(&task).is_none_or(|ticket| {
             // A window chooses among its tasks by their costs, not by their age.
             let has_rivals = !view.windows && self.tickets.len() > 1;
-            let has_room = !has_rivals || self.has_room_for(ticket.place, node, view);
+            // A slow bid must still win after its task has given way, or a slow team would do nothing.
+            let has_room =
+                !has_rivals || ticket.has_given_way() || self.has_room_for(ticket.place, node, view);
             has_room && !ticket.audience.prefers_another(node, &self.team, view)
         })
     }

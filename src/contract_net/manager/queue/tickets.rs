@@ -13,6 +13,8 @@ pub(super) struct Ticket {
     pub(super) place: Place,
     pub(super) audience: Audience,
     pub(super) spot: Spot,
+    /// The bid deadlines that have passed while the task waited for absent members, and other tasks were open.
+    pub(super) missed_deadlines: u8,
 }
 
 /// A place in the queue. Older tasks have lower places.

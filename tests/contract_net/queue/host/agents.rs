@@ -45,6 +45,10 @@ impl<R: Rules> Host<'_, R> {
             is_unwilling,
         });
 
+        if self.workload.tasks[task.get() as usize].is_ignored {
+            return;
+        }
+
         let bid = Bid { id: BidId::new(1), cost, capability_match: 0, time_estimate: 0 };
         let answer = if passes { Input::Pass { task, round } } else { Input::Bid { task, round, bid } };
         let slowdown = if agent.slow_during.contains(self.now) { SLOW_ANSWER } else { 0 };

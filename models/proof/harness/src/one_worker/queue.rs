@@ -81,6 +81,10 @@ impl Queue {
         self.any.flag(ANSWER)
     }
 
+    pub(crate) fn missed_deadlines(&self, _: TaskId) -> u8 {
+        self.any.byte(ANSWER)
+    }
+
     pub(crate) fn is_silent(&self, _: NodeId) -> bool {
         self.any.flag(ANSWER)
     }
@@ -103,6 +107,7 @@ impl Queue {
     pub(crate) fn note_pass(&mut self, _: TaskId, _: NodeId) {}
     pub(crate) fn forget_pass(&mut self, _: TaskId, _: NodeId) {}
     pub(crate) fn note_busy(&mut self, _: NodeId) {}
+    pub(crate) fn note_missed_deadline(&mut self, _: TaskId) {}
     pub(crate) fn note_silence(&mut self, _: NodeId) {}
     pub(crate) fn note_unwanted<R>(&mut self, _: TaskId, _: View<'_, R>) {}
     pub(crate) fn resume(&mut self, _: NodeId) {}

@@ -24,7 +24,7 @@ pub(super) struct Forgetting {
 }
 
 impl Forgetting {
-    /// Whether each requested task has stayed only because it holds resources, or for a direct dependent that is not requested.
+    /// Whether each task that the host wants to forget is still needed: it holds resources, or the host wants to keep a direct dependent.
     pub(super) fn keeps_only_needed_tasks(&self) -> bool {
         !self.has_kept_unneeded_task
     }

@@ -76,7 +76,7 @@ fn a_silent_member_is_asked_again_and_again_in_one_round() {
     }
 }
 
-/// Lets the task's bid deadline pass, and then the pause of the only contractor. Returns the announcements that follow.
+/// Expires the task's bid deadline and, if needed, the contractor's pause. Returns the next announcements.
 fn miss_deadline(scene: &mut Scene, task: u64) -> Vec<(u64, u8)> {
     scene.expire(Timer::Bids(id(task)));
     assert_eq!(scene.boss.written(), []);

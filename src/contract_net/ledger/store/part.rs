@@ -23,7 +23,7 @@ impl Ledger {
         Self::of(tasks.collect(), agents.collect(), self.forgotten)
     }
 
-    /// Forgets the agents that have left, except the latest winners of tasks.
+    /// Forgets the agents that have left, unless one still has the latest award of a task.
     pub(crate) fn forget_agents(&mut self) {
         self.agents.retain(|agent, known| known.is_member || self.index.is_named(*agent));
     }

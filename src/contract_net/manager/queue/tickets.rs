@@ -13,7 +13,7 @@ pub(super) struct Ticket {
     pub(super) place: Place,
     pub(super) audience: Audience,
     pub(super) spot: Spot,
-    /// The bid deadlines that have passed while the task waited for absent members, and other tasks were open.
+    /// How many bid deadlines have expired unanswered while other tasks were open.
     pub(super) missed_deadlines: u8,
 }
 

@@ -6,7 +6,8 @@
 use crate::contract_net::ids::TaskId;
 use crate::contract_net::manager::queue::{Place, Queue, Ticket};
 
-/// This takes four to eight leases. So a short outage keeps the order of the queue, and a slow bidder gets few other tasks.
+/// These deadlines take four to eight leases. So a short outage does not reorder the queue, and a slow bidder is asked about few
+/// other tasks.
 const DEADLINES_BEFORE_GIVING_WAY: u8 = 16;
 
 impl Queue {

@@ -2,7 +2,7 @@
 
 use althing::observe::{History, Step};
 use althing::{NodeSet, Op};
-use althing_check::{Faults, Goal, How, Liveness, Model, Space, Spill};
+use althing_check::{CaveatKind, Faults, Goal, How, Liveness, Model, Space, Spill};
 
 use super::*;
 
@@ -118,22 +118,22 @@ fn every_search_checks_the_goals() {
 
 #[test]
 fn a_model_can_acknowledge_what_it_omits() {
-    let passes_only_with = |quote, model: Model| {
+    let passes_only_with = |kind, model: Model| {
         assert!(!model.space("").expect("it has no bounds").verify(&quiet()).is_ok());
 
-        let model = model.omits(quote, "another check covers it");
+        let model = model.omits(kind, "another check covers it");
         let findings = model.space("").expect("it has no bounds").verify(&quiet());
         assert!(findings.is_ok(), "{findings}");
-        assert!(notes(&findings, quote), "{findings}");
+        assert!(findings.caveats().iter().any(|caveat| caveat.kind() == kind), "{findings}");
     };
 
-    passes_only_with("the liveness goals were not checked", Model::of("sleeper", || sleeper(|_| false)));
+    passes_only_with(CaveatKind::GoalsUnchecked, Model::of("sleeper", || sleeper(|_| false)));
 
     let chatty = || {
         let rule: Rule = |_, event, out| (0..300).filter(|_| event.is_some()).for_each(|_| out.output(()));
         toys(1, rule).inputs([()]).crashes(1).each_step("Not299", |step| step.performed.len() != 299)
     };
-    passes_only_with("some crashes were left out", Model::of("chatty", chatty));
+    passes_only_with(CaveatKind::TooManyCrashPoints, Model::of("chatty", chatty));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use althing::observe::{Cause, History, Step};
 use althing::{NodeSet, Op};
 use althing_check::time::Window;
 use althing_check::walk::{Walk, choices};
-use althing_check::{Model, Space};
+use althing_check::{CaveatKind, Model, Space};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
@@ -45,8 +45,12 @@ fn a_wrong_dead_fails() {
             .dead(|_, _, toy| toy.x == 0)
     }
 
-    fails_unless_acknowledged(cluster::<true>, "dead() may hide runs");
-    fails_unless_acknowledged(|| cluster::<true>().ordered_links(2), "dead() may hide runs");
+    fails_unless_acknowledged(cluster::<true>, CaveatKind::WrongDead, "dead() may hide runs");
+    fails_unless_acknowledged(
+        || cluster::<true>().ordered_links(2),
+        CaveatKind::WrongDead,
+        "dead() may hide runs",
+    );
     passes(&Model::of("twin", cluster::<false>));
 }
 
@@ -65,7 +69,11 @@ fn a_property_that_can_tell_an_interrupted_broadcast_fails_with_symmetry() {
         cluster.each_step("AllOrNone", |step| !COUNTS_SENDS || step.sends().count() != 1)
     }
 
-    fails_unless_acknowledged(cluster::<true>, "no crash interrupts a broadcast");
+    fails_unless_acknowledged(
+        cluster::<true>,
+        CaveatKind::UninterruptedBroadcasts,
+        "no crash interrupts a broadcast",
+    );
     passes(&Model::of("twin", cluster::<false>));
 }
 
@@ -90,7 +98,7 @@ fn a_history_that_reads_notes_fails() {
         Cluster::new(configs(1, rule)).crashes(0).inputs([()]).notes(|()| IS_NOTE)
     }
 
-    fails_unless_acknowledged(cluster::<true>, "the history depends on notes");
+    fails_unless_acknowledged(cluster::<true>, CaveatKind::SkippedSteps, "the history depends on notes");
     passes(&Model::of("twin", cluster::<false>));
 }
 
@@ -117,7 +125,7 @@ fn a_history_that_counts_an_outage_twice_fails() {
         Cluster::new(configs(1, rule)).crashes(1).timed(|_, ()| Window::between(2, 2))
     }
 
-    fails_unless_acknowledged(cluster::<true>, "some nodes restarted at once");
+    fails_unless_acknowledged(cluster::<true>, CaveatKind::SkippedOutages, "some nodes restarted at once");
     passes(&Model::of("twin", cluster::<false>));
 }
 
@@ -135,19 +143,30 @@ fn a_step_with_too_many_crash_points_fails() {
         toys(1, rule).inputs([()]).crashes(1).each_step("Not299", |step| step.performed.len() != 299)
     }
 
-    fails_unless_acknowledged(cluster::<300>, "some crashes were left out");
+    fails_unless_acknowledged(cluster::<300>, CaveatKind::TooManyCrashPoints, "some crashes were left out");
     passes(&Model::of("twin", cluster::<3>));
 }
 
 #[track_caller]
-fn fails_unless_acknowledged<H: History<Toy>>(cluster: fn() -> Cluster<Toy, H>, cause: &'static str) {
+fn fails_unless_acknowledged<H: History<Toy>>(
+    cluster: fn() -> Cluster<Toy, H>,
+    kind: CaveatKind,
+    cause: &str,
+) {
     for (name, check) in CHECKS {
         let failure = check(&cluster().into_space()).unwrap_or_else(|| panic!("{name} passes"));
         assert!(failure.contains("Declaration"), "{name}: {failure}");
         assert!(failure.contains(cause), "{name}: {failure}");
+        assert!(failure.contains(&format!("omits(CaveatKind::{kind:?}")), "{name}: {failure}");
     }
 
-    passes(&Model::of("acknowledged", cluster).omits(cause, "another check covers it"));
+    // Neither another kind nor a word of the message excuses it.
+    let others = Model::of("others", cluster)
+        .omits(CaveatKind::Bounds, "a reason")
+        .omits_named(kind, "the", "a reason");
+    assert!(failure(&others.space("").expect("it has no bounds").verify(&quiet())).is_some());
+
+    passes(&Model::of("acknowledged", cluster).omits(kind, "another check covers it"));
 }
 
 #[track_caller]

@@ -4,7 +4,7 @@ mod commit;
 
 use std::process::ExitCode;
 
-use althing_check::{Model, cli};
+use althing_check::{CaveatKind, Model, cli};
 
 use commit::{Bug, Node, cluster, live};
 
@@ -46,10 +46,10 @@ fn main() -> ExitCode {
         ],
         "omissions" => vec![
             Model::of("commit", || live(Bug::None, commit::is_decided))
-                .omits("the liveness goals", "a nightly job checks them")
-                .omits("timer Gone", "it was slow"),
+                .omits(CaveatKind::GoalsUnchecked, "a nightly job checks them")
+                .omits_named(CaveatKind::MissedTimers, "Gone", "it was slow"),
         ],
-        "no-reason" => vec![plain().omits("timer", " ")],
+        "no-reason" => vec![plain().omits(CaveatKind::MissedTimers, " ")],
         "unknown-bound" => vec![plain().guarantees("Durable", "commits are durable", &["nodes"])],
         "hostile" => vec![Model::of("../hostile", || {
             let describe = |node: &Node| format!("{HOSTILE}{}", if node.has_begun() { "!" } else { "" });

@@ -134,11 +134,15 @@ fn an_acknowledged_note_is_counted_and_listed_on_demand() {
     assert!(!text.contains(note) && text.contains("1 note is acknowledged"), "{text}");
     program.says(0, "check --notes", &format!("acknowledged: {note}"));
     program.says(0, "check --notes", "reason: a nightly job checks them");
-    program.says(0, "liveness --notes", r#"unused: no note of this check needs omits("timer Gone", ..)"#);
+    program.says(
+        0,
+        "liveness --notes",
+        r#"unused: no note of this check needs omits_named(MissedTimers, "Gone", ..)"#,
+    );
     let line: Value = serde_json::from_str(&program.exits(0, &["check", "--json"])).expect("JSON");
     assert!(line["caveats"].to_string().contains(note), "{line}");
     assert_eq!(line["acknowledged"][0]["reason"], "a nightly job checks them");
-    Outsider::with("no-reason").says(2, "check", "needs words of a note, and a reason");
+    Outsider::with("no-reason").says(2, "check", "omits(MissedTimers, ..) needs a reason");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::hash::Hash;
 use althing::Event;
 use althing::observe::{Cause, History, Step};
 use althing_check::stateright::actor::{Checkable, Delivery, Running};
-use althing_check::{Cluster, Limits};
+use althing_check::{CaveatKind, Cluster, Limits};
 use stateright::actor::register::{RegisterActor, RegisterActorState, RegisterMsg};
 use stateright::actor::{Actor, ActorModel, Envelope, Id, Network};
 use stateright::semantics::LinearizabilityTester;
@@ -71,7 +71,7 @@ where
         .sometimes("a client has read", |view| view.machines().any(|actor| has_read(actor.state())))
         .verify(&Limits { threads: case.threads, ..Limits::default() });
     // Stateright's networks have no bounds, so ours must not be met.
-    let is_bounded = findings.caveats().iter().any(|it| it.contains("capacity") || it.contains("copies"));
+    let is_bounded = findings.caveats().iter().any(|caveat| matches!(caveat.kind(), CaveatKind::LinkCapacity | CaveatKind::Copies));
     assert!(findings.is_ok() && !is_bounded, "{findings}");
     findings.progress.unique_states
 }

@@ -1,5 +1,7 @@
 //! Notices when one call of a [`Cluster`](crate::Cluster) undoes another.
 
+use crate::space::caveat::{Caveat, CaveatKind};
+
 #[derive(Default)]
 pub(crate) struct Calls {
     methods: Vec<&'static str>,
@@ -47,7 +49,7 @@ impl Calls {
         self.methods.iter().filter(|called| **called == method).count()
     }
 
-    pub(crate) fn replaced(&self) -> &[String] {
-        &self.replaced
+    pub(crate) fn caveats(&self) -> Vec<Caveat> {
+        self.replaced.iter().map(|sentence| Caveat::new(CaveatKind::Replaced, sentence)).collect()
     }
 }

@@ -17,6 +17,7 @@ use crate::base::intern::Interner;
 use crate::declare::cluster::Cluster;
 use crate::declare::property::Condition;
 use crate::declare::typed::Typed;
+use crate::space::caveat::{Caveat, CaveatKind};
 
 /// The [`Specification`] of a register with this value. A request `Some(value)` writes, and `None` reads. The answer is
 /// the value afterwards.
@@ -243,7 +244,7 @@ impl Monitor {
         &mut self,
         cluster: &Typed<M, H>,
         step: &Step<'_, M>,
-        note: &dyn Fn(&str),
+        note: &dyn Fn(Caveat),
     ) {
         let Some(specification) = cluster.specification.as_deref() else { return };
         match step.cause {
@@ -273,10 +274,7 @@ impl Monitor {
             && !step.crashed
             && self.calls().is_some_and(|calls| calls.open.contains_key(&step.node))
         {
-            note(
-                "a call stayed open after an output of its node, so it may still take effect; if that output is a refusal, \
-                 declare it with failed_outcome(), and otherwise with unknown_outcome() or notes()",
-            );
+            note(open_call());
         }
     }
 
@@ -438,4 +436,12 @@ impl Calls {
         };
         self.possible = std::mem::take(&mut self.possible).into_iter().map(forget).collect();
     }
+}
+
+fn open_call() -> Caveat {
+    Caveat::new(
+        CaveatKind::OpenCall,
+        "a call stayed open after an output of its node, so it may still take effect; if that output is a refusal, \
+         declare it with failed_outcome(), and otherwise with unknown_outcome() or notes()",
+    )
 }

@@ -235,7 +235,7 @@ impl Options {
             omitted: Vec::new(),
             digests: self.digests.clone(),
             is_by_past,
-            replaced: self.calls.replaced().to_vec(),
+            replaced: self.calls.caveats(),
             transitions: self.transitions.clone(),
             claims: self.properties.iter().map(|&(name, kind)| Claim { name, about: kind.about() }).collect(),
             goals: [&self.live_goals[..], &self.goals].concat(),

@@ -43,7 +43,7 @@ impl Interpreter {
     /// Adds a caveat if a step has left writes in a storage since the last call of [`unflushed::take`].
     pub(super) fn note_unflushed(&self) {
         if unflushed::take() > 0 {
-            self.note(gaps::UNFLUSHED);
+            self.note(gaps::unflushed_storage());
         }
     }
 

@@ -97,7 +97,7 @@ impl Interpreter {
         let mut observable = Vec::new();
         for (index, point) in (required.len()..).zip(optional).filter(|(_, it)| it.violates || differs(it)) {
             if point.splits_broadcast && self.settings.is_symmetric {
-                self.note(gaps::BROADCASTS);
+                self.note(gaps::uninterrupted_broadcasts());
             } else {
                 observable.push(index);
             }

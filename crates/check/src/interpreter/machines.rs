@@ -13,6 +13,7 @@ use crate::faults::crash_point::OpKind;
 use crate::faults::time::Window;
 use crate::interpreter::Interpreter;
 use crate::space::behaviour::{Life, Source};
+use crate::space::caveat::Caveat;
 use crate::space::live::LiveNodes;
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
@@ -97,7 +98,7 @@ pub(crate) trait Machines: Send + Sync {
     fn empty_history(&self) -> Erased;
     fn observe(&self, history: &mut Erased, step: &AnyStep<'_>);
     /// Shows a step to the monitor of linearizability. `note` receives its caveats.
-    fn observe_calls(&self, monitor: &mut Monitor, step: &AnyStep<'_>, note: &dyn Fn(&str));
+    fn observe_calls(&self, monitor: &mut Monitor, step: &AnyStep<'_>, note: &dyn Fn(Caveat));
     fn disk_after(&self, step: &AnyStep<'_>) -> Box<AnyDisk>;
     /// The name of the transition that a step takes.
     fn transitions(&self, step: &AnyStep<'_>, bit: &dyn Fn(&str) -> u64) -> u64;

@@ -39,6 +39,7 @@ use crate::faults::time::Window;
 use crate::interpreter::machines::{CellParts, Machines, Question, Sink};
 use crate::space::Space;
 use crate::space::behaviour::{Behaviour, CalmCell, Life, Offers, Outcome, Restart, Sends, Source, Started};
+use crate::space::caveat::Caveat;
 use crate::space::live::LiveNodes;
 use crate::space::messages::Messages;
 use crate::space::settings::Settings;
@@ -66,7 +67,7 @@ pub(crate) struct Interpreter {
     is_thorough: AtomicBool,
     /// See [`Behaviour::without_digests`].
     ignores_digests: bool,
-    caveats: Mutex<BTreeSet<String>>,
+    caveats: Mutex<BTreeSet<Caveat>>,
     /// Something that can happen in this cluster, to find out how properties treat a first start.
     any_event: OnceLock<AnyStimulus>,
     /// The cells after their first starts, to find out whether the history looks at their machines.
@@ -136,8 +137,8 @@ impl Interpreter {
         self.options.renamer.expect("only symmetric clusters are renamed")
     }
 
-    fn note(&self, caveat: &str) {
-        self.caveats.lock().insert(caveat.to_owned());
+    fn note(&self, caveat: Caveat) {
+        self.caveats.lock().insert(caveat);
     }
 
     fn describe_machine(&self, cell: &AnyCell) -> String {
@@ -170,11 +171,11 @@ impl Behaviour for Interpreter {
         self.is_thorough.store(true, atomic::Ordering::Relaxed);
     }
 
-    fn caveats(&self) -> Vec<String> {
+    fn caveats(&self) -> Vec<Caveat> {
         self.caveats.lock().iter().cloned().collect()
     }
 
-    fn add_caveat(&self, caveat: &str) {
+    fn add_caveat(&self, caveat: Caveat) {
         self.note(caveat);
     }
 

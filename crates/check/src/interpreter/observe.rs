@@ -15,6 +15,7 @@ use crate::declare::linearizable::Monitor;
 use crate::declare::values::{Crash, Deed, Observers};
 use crate::interpreter::Interpreter;
 use crate::space::behaviour::{Causes, Life};
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::messages::numbers;
 
 /// What a step stands for.
@@ -95,16 +96,20 @@ impl Interpreter {
                     if !accepts_idle(None)
                         && self.any_event.get().is_none_or(|event| accepts_idle(Some(event))) =>
                 {
-                    self.note(&format!(
+                    self.note_unseen(&format!(
                         "{name} was not applied to the first start: it expects a crash before it"
                     ));
                 }
-                Shown::Survival if !accepts_idle(None) => self.note(&format!(
+                Shown::Survival if !accepts_idle(None) => self.note_unseen(&format!(
                     "{name} was not applied to writes behind that survive a crash: it expects a full restart"
                 )),
                 Shown::Step | Shown::FirstStart | Shown::Survival => causes.judge(index, verdict),
             }
         }
+    }
+
+    fn note_unseen(&self, text: &str) {
+        self.note(Caveat::new(CaveatKind::UnseenStep, text));
     }
 
     /// The history after a deed.
@@ -184,7 +189,9 @@ impl Interpreter {
             (Some(after), Some(unmoved)) if unmoved == *history => *history = after,
             (after, unmoved) => match (self.reaction(shown, history, &idle), after) {
                 (Reaction::ToState, Some(after)) => *history = after,
-                (reaction, after) if reaction == Reaction::Unclear || after != unmoved => self.note(caveat),
+                (reaction, after) if reaction == Reaction::Unclear || after != unmoved => {
+                    self.note_unseen(caveat)
+                }
                 (_, _) => {}
             },
         }

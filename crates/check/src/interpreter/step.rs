@@ -12,6 +12,7 @@ use crate::declare::values::Deed;
 use crate::interpreter::Interpreter;
 use crate::interpreter::observe::Shown;
 use crate::space::behaviour::{Causes, Crashes, Life, Outcome};
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::copies::repeats;
 use crate::space::messages::numbers;
 
@@ -73,7 +74,10 @@ impl Interpreter {
             durable = self.machines.acknowledge(cell.to_mut(), event);
         }
         if catch(|| self.machines.hides(&cell, event)) == Ok(true) {
-            self.note("the host of tamper() has hidden events from the machines");
+            self.note(Caveat::new(
+                CaveatKind::HiddenEvents,
+                "the host of tamper() has hidden events from the machines",
+            ));
         }
         let step = || {
             let mut cell = AnyCell::clone(&cell);

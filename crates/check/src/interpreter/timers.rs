@@ -5,6 +5,7 @@ use crate::declare::values::Deed;
 use crate::faults::time::Window;
 use crate::interpreter::{Interpreter, debug};
 use crate::space::behaviour::{CalmCell, CalmTimer};
+use crate::space::caveat::{Caveat, CaveatKind};
 
 impl Interpreter {
     pub(super) fn compute_calm(&self, cell: u32) -> CalmCell {
@@ -23,10 +24,10 @@ impl Interpreter {
                 timer.is_open = window.is_open(timer.clock);
                 timer.is_punctual = self.settings.has_expires && window.leaves_open(ticks);
                 if timer.is_punctual {
-                    self.note(
+                    self.note(Caveat::new(CaveatKind::ChosenExpiries,
                         "once faults have ended, Liveness::expires chooses when some timers expire within their \
                          windows; other moments were not explored",
-                    );
+                    ));
                 } else {
                     // Messages are faster than timers, so no timer expires in the tick that arms it, unless it must.
                     timer.ticks = [u8::from(window.is_open(window.clock())); 2];

@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use crate::base::limits::{Limits, Progress, memory_held};
 use crate::space::Space;
 use crate::space::behaviour::Behaviour;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::trace::shortened;
 
 /// The first line of progress comes after this time. The pauses double until they are `LONGEST_PAUSE`.
@@ -74,8 +75,8 @@ impl Watcher {
     }
 
     /// Why the search may not end.
-    pub(crate) fn hint(&self) -> Option<String> {
-        self.growth.hint()
+    pub(crate) fn hint(&self) -> Option<Caveat> {
+        Some(Caveat::new(CaveatKind::Incomplete, self.growth.hint()?))
     }
 }
 

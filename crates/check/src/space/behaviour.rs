@@ -8,6 +8,7 @@ use althing::relabel::Renaming;
 use crate::base::signature::Signature;
 use crate::faults::crash_point::CrashPoints;
 use crate::faults::time::Window;
+use crate::space::caveat::Caveat;
 use crate::space::live::LiveNodes;
 use crate::space::messages::{Messages, numbers};
 use crate::space::state::Nodes;
@@ -33,9 +34,9 @@ pub(crate) trait Behaviour: Send + Sync {
     /// From now on, the first steps are repeated many times, to find those that don't always do the same.
     fn be_thorough(&self);
     /// What properties or the history could not be shown so far.
-    fn caveats(&self) -> Vec<String>;
+    fn caveats(&self) -> Vec<Caveat>;
     /// Adds a caveat of a random run, or of a search that is being resumed.
-    fn add_caveat(&self, caveat: &str);
+    fn add_caveat(&self, caveat: Caveat);
 
     /// The first start of all nodes.
     ///

@@ -6,16 +6,37 @@
 use std::sync::atomic::Ordering;
 
 use crate::space::Space;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::flaw::Flaw;
 
-pub(crate) const BROADCASTS: &str = "with symmetric(), no crash interrupts a broadcast, although the history or a property \
-    would see the difference; remove symmetric()";
+pub(crate) fn uninterrupted_broadcasts() -> Caveat {
+    Caveat::new(
+        CaveatKind::UninterruptedBroadcasts,
+        "with symmetric(), no crash interrupts a broadcast, although the history or a property would see the \
+         difference; remove symmetric()",
+    )
+}
 
-pub(crate) const UNFLUSHED: &str = "a step wrote to a storage without flush(), so those writes did not reach the disk, and \
-    no crash came between them; call flush() in start and in step";
+pub(crate) fn unflushed_storage() -> Caveat {
+    Caveat::new(
+        CaveatKind::UnflushedStorage,
+        "a step wrote to a storage without flush(), so those writes did not reach the disk, and no crash came between \
+         them; call flush() in start and in step",
+    )
+}
 
-pub(crate) const SKIPPED_STEPS: &str = "the history depends on notes or on ignored events, but it does not see steps that \
-    change nothing and emit nothing else; let such a step emit an output that is no note, or use Network::InFlight";
+pub(crate) fn skipped_steps() -> Caveat {
+    Caveat::new(
+        CaveatKind::SkippedSteps,
+        "the history depends on notes or on ignored events, but it does not see steps that change nothing and emit \
+         nothing else; let such a step emit an output that is no note, or use Network::InFlight",
+    )
+}
+
+pub(crate) fn wrong_dead(example: &str) -> Caveat {
+    let text = format!("dead() may hide runs, so let it keep this message, or remove it: {example}");
+    Caveat::new(CaveatKind::WrongDead, text)
+}
 
 const UNNAMED_CRASHES: &str = "some crashes were left out, because a step has more than 254 ways to crash; let \
     the step send and output less, or spare its node with can_crash()";
@@ -24,19 +45,26 @@ const OUTAGES: &str = "some nodes restarted at once, so no property was checked 
     sees an outage begin as a restart that has crashed without effects, and this one counts that as a second restart; let \
     it ignore a restart with Step::crashed and nothing in Step::performed";
 
-/// An example follows these words.
-pub(crate) const REVIVAL: &str = "dead() may hide runs, so let it keep this message, or remove it";
-
-const GAPS: [&str; 6] = [BROADCASTS, UNFLUSHED, SKIPPED_STEPS, UNNAMED_CRASHES, OUTAGES, REVIVAL];
+const GAPS: [CaveatKind; 6] = [
+    CaveatKind::UninterruptedBroadcasts,
+    CaveatKind::UnflushedStorage,
+    CaveatKind::TooManyCrashPoints,
+    CaveatKind::SkippedOutages,
+    CaveatKind::WrongDead,
+    CaveatKind::SkippedSteps,
+];
 
 /// Removes the first gap that is not acknowledged from the caveats, and returns it as a flaw.
-pub(crate) fn refuse(space: &Space, caveats: &mut Vec<String>) -> Result<(), Flaw> {
-    let is_gap = |caveat: &str| GAPS.iter().any(|gap| caveat.starts_with(gap));
+pub(crate) fn refuse(space: &Space, caveats: &mut Vec<Caveat>) -> Result<(), Flaw> {
+    let is_refused = |kind| GAPS.contains(&kind) && !space.settings.omitted.contains(&kind);
+    let Some(position) = caveats.iter().position(|caveat| is_refused(caveat.kind())) else {
+        return Ok(());
+    };
 
-    match caveats.iter().position(|caveat| is_gap(caveat) && !is_acknowledged(space, caveat)) {
-        Some(position) => Err(Flaw::of_declaration(caveats.remove(position))),
-        None => Ok(()),
-    }
+    let gap = caveats.remove(position);
+    let way_out =
+        format!("if this is intended, acknowledge it with Model::omits(CaveatKind::{:?}, ..)", gap.kind());
+    Err(Flaw::of_declaration(gap.to_string()).with(&way_out))
 }
 
 /// Fails if the random runs of this space have met a gap that is not acknowledged.
@@ -47,24 +75,13 @@ pub(crate) fn refuse_met(space: &Space) -> Result<(), Flaw> {
 }
 
 /// The gaps that the space has met so far while it worked out the crashes of nodes.
-pub(crate) fn of_crashes(space: &Space) -> Vec<String> {
+pub(crate) fn of_crashes(space: &Space) -> Vec<Caveat> {
     let mut gaps = Vec::new();
     if space.tables.has_unnamed_crash.load(Ordering::Relaxed) {
-        gaps.push(UNNAMED_CRASHES.into());
+        gaps.push(Caveat::new(CaveatKind::TooManyCrashPoints, UNNAMED_CRASHES));
     }
     if space.tables.has_skipped_outage.load(Ordering::Relaxed) {
-        gaps.push(OUTAGES.into());
+        gaps.push(Caveat::new(CaveatKind::SkippedOutages, OUTAGES));
     }
     gaps
-}
-
-pub(crate) fn is_acknowledged(space: &Space, caveat: &str) -> bool {
-    space.settings.omitted.iter().any(|quote| contains_words(caveat, quote))
-}
-
-/// Whether `quote` occurs in `text` without beginning or ending inside a word.
-pub(crate) fn contains_words(text: &str, quote: &str) -> bool {
-    let is_word = |char: char| char.is_alphanumeric() || char == '_';
-    let splits_word = |at: usize| text[..at].ends_with(is_word) && text[at..].starts_with(is_word);
-    text.match_indices(quote).any(|(start, _)| !splits_word(start) && !splits_word(start + quote.len()))
 }

@@ -14,6 +14,7 @@ use smallvec::SmallVec;
 
 use crate::space::Space;
 use crate::space::behaviour::{Outcome, Sends};
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::link_faults::{MARK_SHIFT, unmarked};
 use crate::space::losses::Losses;
 use crate::space::messages::Messages;
@@ -233,38 +234,43 @@ impl Space {
     }
 
     /// The caveat of a search in which a deadline, and so time itself, has waited for a full link.
-    pub(crate) fn held_back_time(&self) -> Option<String> {
+    pub(crate) fn held_back_time(&self) -> Option<Caveat> {
         let mut steps = self.tables.steps().take_while(|_| self.is_ordered() && self.settings.is_timed);
         let has_waited = steps.any(|step| {
             self.tables.room.at(step.deed as usize)[0].load(Ordering::Relaxed)
                 && step.stimulus.is_some_and(|timer| self.offers(step.before).overdue.contains(&timer))
         });
         has_waited.then(|| {
-            "a full link has held back time, so longer delays of messages were not explored; let the capacity of \
-             ordered_links() cover your longest timeout".into()
+            Caveat::new(
+                CaveatKind::HeldBackTime,
+                "a full link has held back time, so longer delays of messages were not explored; let the capacity of \
+                 ordered_links() cover your longest timeout",
+            )
         })
     }
 
     /// The caveat of a search that has met the capacity of a link.
-    pub(crate) fn overflow(&self) -> Option<String> {
+    pub(crate) fn overflow(&self) -> Option<Caveat> {
         let has_overflowed =
             self.tables.room.iter().any(|(_, [was_full, _])| was_full.load(Ordering::Relaxed));
         let capacity = self.settings.link_capacity.filter(|_| has_overflowed)?;
-        Some(format!(
+        let text = format!(
             "runs in which a link exceeds its capacity of {capacity} were left out; ordered_links() sets it"
-        ))
+        );
+        Some(Caveat::new(CaveatKind::LinkCapacity, text))
     }
 
     /// A caveat for each node that has never reacted to a broken connection.
-    pub(crate) fn ignored_resets(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn ignored_resets(&self) -> impl Iterator<Item = Caveat> {
         self.nodes().iter().filter(|_| self.settings.has_breaks).filter_map(|node| {
             let is_reset =
                 |step: &&Outcome| step.node == node && step.stimulus.is_some_and(|it| self.is_reset(it));
             let mut steps = self.tables.steps().filter(is_reset).peekable();
             (steps.peek().is_some() && steps.all(|step| step.is_quiet)).then(|| {
-                format!(
+                let text = format!(
                     "{node} ignores every input from breaks(); with roles, is the input that of its own role?"
-                )
+                );
+                Caveat::new(CaveatKind::NoEffect, text)
             })
         })
     }

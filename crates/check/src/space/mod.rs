@@ -5,6 +5,7 @@
 //! for its network. Nothing here depends on the type of the machine.
 
 pub(crate) mod behaviour;
+pub(crate) mod caveat;
 pub(crate) mod copies;
 mod crashes;
 pub(crate) mod deferral;

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::space::Space;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::state::Nodes;
 
 /// The most entries in a record.
@@ -49,7 +50,7 @@ pub(crate) enum Record {
 pub(crate) struct Caveats {
     /// The values of [`Space::caveat_flags`].
     flags: [bool; 3],
-    of_behaviour: Vec<String>,
+    of_behaviour: Vec<(CaveatKind, String)>,
 }
 
 /// What has not been saved yet.
@@ -102,7 +103,9 @@ impl Space {
             save(&Record::Nodes(numbers.map(|number| *all.get(number as u32)).collect()))?;
         }
         let flags = self.caveat_flags().map(|flag| flag.load(Ordering::Relaxed));
-        let caveats = Caveats { flags, of_behaviour: self.behaviour.caveats() };
+        let of_behaviour =
+            self.behaviour.caveats().iter().map(|caveat| (caveat.kind(), caveat.to_string())).collect();
+        let caveats = Caveats { flags, of_behaviour };
         if caveats != unsaved.last_caveats {
             save(&Record::Caveats(caveats.clone()))?;
             unsaved.last_caveats = caveats;
@@ -132,8 +135,8 @@ impl Space {
                 for (flag, was_set) in self.caveat_flags().into_iter().zip(caveats.flags) {
                     flag.fetch_or(was_set, Ordering::Relaxed);
                 }
-                for caveat in &caveats.of_behaviour {
-                    self.behaviour.add_caveat(caveat);
+                for (kind, text) in &caveats.of_behaviour {
+                    self.behaviour.add_caveat(Caveat::new(*kind, text));
                 }
                 true
             }

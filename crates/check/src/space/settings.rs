@@ -8,6 +8,7 @@ use althing::node::NodeId;
 use crate::base::claim::{Claim, How};
 use crate::faults::budget::Budgets;
 use crate::faults::network::{Faults, Network};
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::digests::Digests;
 
 /// Everything about a cluster that can be said without the types of its machine.
@@ -73,7 +74,7 @@ pub(crate) struct Settings {
     /// Whether the machines are foreign nodes that every event changes, because they are identified by their pasts.
     pub(crate) is_by_past: bool,
     /// Calls that have replaced what an earlier one declared.
-    pub(crate) replaced: Vec<String>,
+    pub(crate) replaced: Vec<Caveat>,
     pub(crate) transitions: Vec<&'static str>,
     pub(crate) claims: Vec<Claim>,
     /// What must be reached once faults have ended.
@@ -85,8 +86,8 @@ pub(crate) struct Settings {
     /// Whether a search of the goals accepts a cycle only if random timeouts don't end it, as in a hunt.
     pub(crate) breaks_ties: bool,
     pub(crate) sentences: Sentences,
-    /// The quotes of [`Model::omits`](crate::Model::omits).
-    pub(crate) omitted: Vec<&'static str>,
+    /// The arguments of [`Model::omits`](crate::Model::omits).
+    pub(crate) omitted: Vec<CaveatKind>,
 }
 
 /// What properties mean, by their names: see [`Model::explains`](crate::Model::explains).

@@ -8,13 +8,11 @@ use crate::base::limits::Progress;
 use crate::faults::network::Network;
 use crate::search::watch::Watcher;
 use crate::space::Space;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::verify::declaration;
 use crate::verify::digests;
 use crate::verify::report::collision_caveat;
 use crate::verify::vacuity;
-
-/// How the caveat of a safety check about unchecked goals begins.
-pub(crate) const GOALS_UNCHECKED: &str = "the liveness goals were not checked";
 
 /// The caveats of every kind of check.
 pub(crate) fn common_caveats(
@@ -22,7 +20,7 @@ pub(crate) fn common_caveats(
     progress: &Progress,
     cut: Option<Cut>,
     watcher: &Watcher,
-) -> Vec<String> {
+) -> Vec<Caveat> {
     let mut caveats = limits_so_far(space);
     if matches!(cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
         caveats.extend(endless_pasts(space).or_else(|| watcher.hint()));
@@ -32,21 +30,23 @@ pub(crate) fn common_caveats(
 }
 
 /// What the declaration has kept the searches and runs of this space from doing.
-pub(crate) fn limits_so_far(space: &Space) -> Vec<String> {
+pub(crate) fn limits_so_far(space: &Space) -> Vec<Caveat> {
     let mut caveats = space.settings.replaced.clone();
     caveats.extend(space.behaviour.caveats());
     caveats.extend(digests::digest_caveat(space));
     if space.beginning().as_ref().is_ok_and(|beginning| beginning.has_used_messages) {
-        caveats.push(
-            "each message of the prologue arrived once, and never again; repeat_prologue() lifts this".into(),
-        );
+        caveats.push(Caveat::new(
+            CaveatKind::PrologueMessages,
+            "each message of the prologue arrived once, and never again; repeat_prologue() lifts this",
+        ));
     }
     if space.tables.has_merged.load(Ordering::Relaxed) {
         let (copies, more) = (space.settings.copies, u16::from(space.settings.copies) + 1);
-        caveats.push(format!(
+        let text = format!(
             "more equal messages were sent than can be in flight ({copies}), and the others never arrived; \
              copies({more}) allows one more"
-        ));
+        );
+        caveats.push(Caveat::new(CaveatKind::Copies, text));
     }
     caveats.extend(space.overflow().into_iter().chain(space.held_back_time()));
     caveats.extend(vacuity::limits_met(space));
@@ -54,23 +54,22 @@ pub(crate) fn limits_so_far(space: &Space) -> Vec<String> {
 }
 
 /// What the user has declared, but a check of safety does not look at.
-pub(crate) fn unchecked(space: &Space, limits: &Limits) -> impl Iterator<Item = String> {
+pub(crate) fn unchecked(space: &Space, limits: &Limits) -> impl Iterator<Item = Caveat> {
     let goals: Vec<_> = space.settings.goals.iter().map(|(name, _)| *name).collect();
-    let goals = (!goals.is_empty() && space.settings.only.is_none())
-        .then(|| format!("{GOALS_UNCHECKED} ({}); verify_liveness() does that", goals.join(", ")));
+    let goals = (!goals.is_empty() && space.settings.only.is_none()).then(|| {
+        format!("the liveness goals were not checked ({}); verify_liveness() does that", goals.join(", "))
+    });
     let until = limits.until.and_then(|name| declaration::unknown_property(space, name));
-    goals.into_iter().chain(until.map(|cause| format!("Limits::until never ends the search: {cause}")))
+    let until = until.map(|cause| format!("Limits::until never ends the search: {cause}"));
+
+    let goals = goals.map(|text| Caveat::new(CaveatKind::GoalsUnchecked, text));
+    goals.into_iter().chain(until.map(|text| Caveat::new(CaveatKind::NoEffect, text)))
 }
 
 /// Why no search of this space can end once a message is sent.
-pub(crate) fn endless_pasts(space: &Space) -> Option<String> {
+pub(crate) fn endless_pasts(space: &Space) -> Option<Caveat> {
     let why = "the default network repeats messages for ever, so the pasts of foreign nodes never end; for a search, use \
                Network::InFlight, ordered_links() or a digest";
-    (space.settings.is_by_past && space.settings.network == Network::Monotone).then(|| why.into())
-}
-
-/// Whether two caveats differ only in their numbers. Many runs would otherwise repeat one caveat in many variants.
-pub(crate) fn are_alike(one: &str, other: &str) -> bool {
-    let is_word = |char: &char| !char.is_ascii_digit();
-    one.chars().filter(is_word).eq(other.chars().filter(is_word))
+    (space.settings.is_by_past && space.settings.network == Network::Monotone)
+        .then(|| Caveat::new(CaveatKind::Incomplete, why))
 }

@@ -13,6 +13,7 @@ use crate::base::claim::{About, CONTRACT};
 use crate::base::panics::catch;
 use crate::space::Space;
 use crate::space::behaviour::{Offers, Outcome};
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::messages::{Messages, numbers};
 use crate::space::state::Nodes;
 use crate::trace::describe_event;
@@ -80,10 +81,13 @@ impl<'a> Tester<'a> {
     }
 
     /// Says so if some tests were left out.
-    pub(crate) fn caveat(&self) -> Option<String> {
+    pub(crate) fn caveat(&self) -> Option<Caveat> {
         let Self { done, total, .. } = self;
         (done < total).then(|| {
-            format!("symmetry passed {done} of {total} tests, and the others did not run; symmetry_tests() allows more")
+            let text = format!(
+                "symmetry passed {done} of {total} tests, and the others did not run; symmetry_tests() allows more"
+            );
+            Caveat::new(CaveatKind::SymmetrySample, text)
         })
     }
 

@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 use rustc_hash::FxHashSet;
 
 use crate::space::Space;
+use crate::space::caveat::CaveatKind;
 use crate::trace::Event;
 
 /// The timers of a search, or its inputs, by name. A caveat names only a few, but the command line needs all of them, to
 /// tell what none of several searches has covered.
 #[derive(Clone, Debug)]
 pub(crate) struct Coverage {
+    pub(crate) kind: CaveatKind,
     /// How the caveat about those that were missed begins.
     pub(crate) statement: &'static str,
     pub(crate) missed: BTreeSet<String>,
@@ -29,8 +31,18 @@ pub(crate) fn coverage(space: &Space) -> Vec<Coverage> {
     let effective =
         names(space, space.tables.steps().filter(|step| !step.is_quiet).filter_map(|step| step.stimulus));
     vec![
-        Coverage { statement: MISSED_TIMERS, missed: &armed - &taken, covered: &armed & &taken },
-        Coverage { statement: MISSED_INPUTS, missed: &inputs - &effective, covered: &inputs & &effective },
+        Coverage {
+            kind: CaveatKind::MissedTimers,
+            statement: MISSED_TIMERS,
+            missed: &armed - &taken,
+            covered: &armed & &taken,
+        },
+        Coverage {
+            kind: CaveatKind::MissedInputs,
+            statement: MISSED_INPUTS,
+            missed: &inputs - &effective,
+            covered: &inputs & &effective,
+        },
     ]
 }
 

@@ -4,6 +4,7 @@ use crate::base::limits::{Cut, Limits, Progress, memory_held};
 use crate::base::panics::catch;
 use crate::search::watch::Watcher;
 use crate::space::Space;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::digests::{DIGEST, Effort, SETUP};
 use crate::space::flaw::Flaw;
 use crate::verify::findings::Findings;
@@ -19,10 +20,14 @@ pub(crate) enum Audited {
 }
 
 /// The caveat of every check.
-pub(crate) fn digest_caveat(space: &Space) -> Option<String> {
+pub(crate) fn digest_caveat(space: &Space) -> Option<Caveat> {
     let caveat = "the verdict rests on the digest: nodes with equal digests are assumed to behave alike, which an audit \
                   tests but cannot prove";
-    space.settings.digests.as_ref().map(|_| caveat.into())
+    space.settings.digests.as_ref().map(|_| Caveat::new(CaveatKind::Digest, caveat))
+}
+
+pub(crate) fn incomplete_audit(cut: Cut) -> Caveat {
+    Caveat::new(CaveatKind::Incomplete, format!("the audit of the digests is incomplete ({cut})"))
 }
 
 /// Gives the audit the threads that the search will not use.
@@ -79,5 +84,5 @@ pub(super) fn add_hidden_violations(space: &Space, findings: &mut Findings, limi
             caveat = "the counterexample was run without the digest, so it is a real run";
         }
     }
-    caveats.push(caveat.into());
+    caveats.push(Caveat::new(CaveatKind::Digest, caveat));
 }

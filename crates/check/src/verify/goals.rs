@@ -3,19 +3,17 @@
 use crate::base::limits::Limits;
 use crate::record;
 use crate::space::Space;
+use crate::space::caveat::CaveatKind;
 use crate::space::flaw::Flaw;
-use crate::space::gaps;
 use crate::verify::blame;
-use crate::verify::caveats::GOALS_UNCHECKED;
 use crate::verify::findings::Findings;
-use crate::verify::liveness::{GoalReport, INVARIANTS_UNCHECKED};
+use crate::verify::liveness::GoalReport;
 use crate::verify::report::{PropertyReport, Report, Status};
 
 /// Checks the goals, unless the findings have already failed or the model acknowledges that it omits them.
 pub(crate) fn add_goals(space: &Space, mut findings: Findings, limits: &Limits) -> Findings {
-    let is_due =
-        |caveat: &String| caveat.starts_with(GOALS_UNCHECKED) && !gaps::is_acknowledged(space, caveat);
-    if !findings.is_ok() || !findings.caveats.iter().any(is_due) {
+    let is_omitted = space.settings.omitted.contains(&CaveatKind::GoalsUnchecked);
+    if !findings.is_ok() || !findings.has_caveat(CaveatKind::GoalsUnchecked) || is_omitted {
         return findings;
     }
 
@@ -24,9 +22,9 @@ pub(crate) fn add_goals(space: &Space, mut findings: Findings, limits: &Limits) 
     findings.report.cut = liveness.cut;
     findings.has_goals = true;
 
-    findings.caveats.retain(|caveat| !caveat.starts_with(GOALS_UNCHECKED));
+    findings.drop_caveats(CaveatKind::GoalsUnchecked);
     for caveat in liveness.caveats {
-        if caveat != INVARIANTS_UNCHECKED && !findings.caveats.contains(&caveat) {
+        if caveat.kind() != CaveatKind::InvariantsUnchecked && !findings.caveats.contains(&caveat) {
             findings.caveats.push(caveat);
         }
     }

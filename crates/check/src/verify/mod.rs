@@ -29,6 +29,7 @@ use crate::search::Exploration;
 use crate::search::spill::{Spill, SpillError, Spilled, search_on_disk};
 use crate::search::watch::Watcher;
 use crate::space::Space;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::flaw::Flaw;
 use crate::space::gaps;
 use crate::space::state::{Action, State};
@@ -108,10 +109,10 @@ impl Space {
             let Spilled { exploration, watcher, is_resumed } = search_on_disk(&space, limits, spill)?;
             let mut findings = Verifier::new(&space, &watcher).conclude(exploration, Searched::Shortest);
             if is_resumed && space.settings.is_symmetric {
-                findings.caveats.push(
-                    "symmetry was not tested for all that the history saw before the search was resumed"
-                        .into(),
-                );
+                findings.caveats.push(Caveat::new(
+                    CaveatKind::SymmetrySample,
+                    "symmetry was not tested for all that the history saw before the search was resumed",
+                ));
             }
             Ok(findings)
         })
@@ -207,7 +208,7 @@ impl<'a> Verifier<'a> {
     }
 
     /// Audits the digests of foreign nodes. A confirmed counterexample needs no audit, unless something else is said to hold.
-    fn audit_for(&self, report: &mut Report, caveats: &mut Vec<String>) -> Result<(), Flaw> {
+    fn audit_for(&self, report: &mut Report, caveats: &mut Vec<Caveat>) -> Result<(), Flaw> {
         if report.is_violated() && !report.is_complete() {
             return Ok(());
         }
@@ -217,11 +218,11 @@ impl<'a> Verifier<'a> {
         }
         match audited? {
             Audited::Needless => {}
-            Audited::Complete(summary) => caveats.push(summary),
+            Audited::Complete(summary) => caveats.push(Caveat::new(CaveatKind::Digest, summary)),
             Audited::Cut(cut) => {
                 doubt(report);
                 report.cut = report.cut.or(Some(cut));
-                caveats.push(format!("the audit of the digests is incomplete ({cut})"));
+                caveats.push(digests::incomplete_audit(cut));
             }
         }
         Ok(())

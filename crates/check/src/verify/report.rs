@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::base::limits::{Cut, Progress};
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::trace::Trace;
 
 /// Above this chance of a fingerprint collision, a search is only probably complete.
@@ -107,14 +108,15 @@ fn collision_bound(progress: &Progress) -> f64 {
 }
 
 /// The caveat for a search with so many states that a collision of fingerprints must be reckoned with.
-pub(crate) fn collision_caveat(progress: &Progress) -> Option<String> {
+pub(crate) fn collision_caveat(progress: &Progress) -> Option<Caveat> {
     let chance = collision_bound(progress);
     (chance > MAX_COLLISION_CHANCE).then(|| {
         let percent = 100.0 * chance.min(1.0);
-        format!(
+        let text = format!(
             "with so many states, there is a chance of up to {percent:.1} % that two of them had the same fingerprint, \
              and one was skipped"
-        )
+        );
+        Caveat::new(CaveatKind::Collision, text)
     })
 }
 

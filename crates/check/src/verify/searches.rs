@@ -4,6 +4,7 @@ use crate::base::limits::{Cut, Limits, Progress};
 use crate::search::watch::Watcher;
 use crate::search::{Exploration, search, search_deferring, search_reduced, search_until};
 use crate::space::Space;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::messages::numbers;
 use crate::space::state::Action;
 use crate::verify::findings::Findings;
@@ -59,11 +60,11 @@ impl Verifier<'_> {
         }
         self.find_shortest().unwrap_or_else(|| {
             let mut findings = self.repeat_alone().unwrap_or_else(|| self.conclude_reduced(reduced));
-            findings.caveats.push(
+            findings.caveats.push(Caveat::new(
+                CaveatKind::LongCounterexample,
                 "a shorter counterexample may exist: this one was shrunk, because the search for the shortest ended \
-                 early; see shortest_within()"
-                    .into(),
-            );
+                 early; see shortest_within()",
+            ));
             findings
         })
     }

@@ -3,8 +3,6 @@
 //! Apart from the [gaps], they change no verdict, because each can be intended. All of them follow from the tables of the space, so they cost the
 //! search nothing, and every kind of search gives them.
 
-use std::collections::BTreeSet;
-
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::base::claim::{About, COMES_TO_REST, CONTRACT};
@@ -12,19 +10,17 @@ use crate::base::panics::catch;
 use crate::faults::network::Network;
 use crate::space::Space;
 use crate::space::behaviour::{Life, Offers, Outcome};
+use crate::space::caveat::{Caveat, CaveatKind, applicable};
 use crate::space::gaps;
 use crate::space::messages::{Messages, numbers};
 use crate::trace::shortened;
 use crate::verify::coverage::{Coverage, armed_timers};
 
-/// How many inputs, timers or properties a caveat names.
-const MAX_NAMED: usize = 3;
-
 /// How many skipped steps are shown to the history.
 const MAX_SKIPPED_STEPS: usize = 1000;
 
 /// Caveats about events and faults that were declared, but never happened.
-pub(crate) fn unused_events(space: &Space, coverage: &[Coverage]) -> Vec<String> {
+pub(crate) fn unused_events(space: &Space, coverage: &[Coverage]) -> Vec<Caveat> {
     let settings = &space.settings;
     let cells = || space.tables.cells.iter().filter_map(|(cell, of)| Some((cell, of.offers.get()?)));
     let is_never = |has: fn(&Offers) -> bool| !cells().any(|(_, offers)| has(offers));
@@ -55,36 +51,46 @@ pub(crate) fn unused_events(space: &Space, coverage: &[Coverage]) -> Vec<String>
             "no write behind was ever acknowledged; acknowledges() tells the node when one is durable",
         ),
     ];
-    let mut caveats: Vec<_> =
-        caveats.into_iter().filter(|(applies, _)| *applies).map(|(_, it)| it.to_owned()).collect();
+    let mut caveats = applicable(CaveatKind::NoEffect, &caveats);
     caveats.extend(missing_crashes(space));
-    caveats.extend(coverage.iter().filter_map(|it| naming(it.statement, it.missed.clone())));
+    caveats.extend(coverage.iter().filter_map(|it| Caveat::naming(it.kind, it.statement, it.missed.clone())));
     caveats
 }
 
-fn missing_crashes(space: &Space) -> Option<String> {
+fn missing_crashes(space: &Space) -> Option<Caveat> {
     if space.settings.faults.crashes == 0 {
         return None;
     }
     if !space.tables.crashes().any(|(_, crash)| space.behaviour.life(crash.before) == Life::Up) {
-        return Some("no crash was possible, because its budget is empty or can_crash() forbids it".into());
+        return Some(Caveat::new(
+            CaveatKind::NoEffect,
+            "no crash was possible, because its budget is empty or can_crash() forbids it",
+        ));
     }
     let is_spared = |node: &_| !space.can_pay_for_crash(&space.initial(), *node);
     let spared = space.nodes().iter().filter(is_spared).map(|node| node.to_string());
-    naming("these nodes never crashed, because their budget is empty", spared.collect())
+    Caveat::naming(
+        CaveatKind::SparedNodes,
+        "these nodes never crashed, because their budget is empty",
+        spared.collect(),
+    )
 }
 
 /// Caveats about properties that had little to examine.
-pub(crate) fn weak_properties(space: &Space) -> Vec<String> {
+pub(crate) fn weak_properties(space: &Space) -> Vec<Caveat> {
+    let weak = |text| Caveat::new(CaveatKind::WeakProperty, text);
     let mut caveats = Vec::new();
     let asked = || space.claims().iter().enumerate().filter(|(index, _)| space.asks(*index));
     for (index, claim) in asked() {
         let mut reasons = space.combinations().map(|nodes| space.behaviour.triviality(index, nodes));
         if let Some(reason) = reasons.next().flatten().filter(|_| reasons.all(|reason| reason.is_some())) {
-            caveats.push(format!("{} shows little, because {reason}", claim.name));
+            caveats.push(weak(format!("{} shows little, because {reason}", claim.name)));
         }
         if claim.about == About::Recovery && space.settings.is_timed {
-            caveats.push(format!("{} follows its schedule, and ignores the windows of timed()", claim.name));
+            caveats.push(weak(format!(
+                "{} follows its schedule, and ignores the windows of timed()",
+                claim.name
+            )));
         }
     }
     let initial = space.initial();
@@ -92,13 +98,15 @@ pub(crate) fn weak_properties(space: &Space) -> Vec<String> {
     let trivial = asked().filter(|(index, claim)| {
         claim.is_witness() && claim.name != COMES_TO_REST && !is_scripted && space.is_true(*index, &initial)
     });
-    caveats.extend(naming(
+    caveats.extend(Caveat::naming(
+        CaveatKind::WeakProperty,
         "these witnesses are true before anything happens",
         trivial.map(|(_, it)| it.name.into()).collect(),
     ));
     let skipped =
         asked().filter(|(index, claim)| claim.about == About::States && is_false_earlier(space, *index));
-    caveats.extend(naming(
+    caveats.extend(Caveat::naming(
+        CaveatKind::WeakProperty,
         "these invariants are false before the initial state, where they don't apply",
         skipped.map(|(_, claim)| claim.name.into()).collect(),
     ));
@@ -106,9 +114,9 @@ pub(crate) fn weak_properties(space: &Space) -> Vec<String> {
     if space.claims().iter().enumerate().all(|(index, claim)| claim.is_witness() || is_built_in(index))
         && space.settings.goals.is_empty()
     {
-        caveats.push("the cluster declares no invariant, so only Contract was checked".into());
+        caveats.push(weak("the cluster declares no invariant, so only Contract was checked".into()));
     }
-    caveats.extend(restless_node(space));
+    caveats.extend(restless_node(space).map(weak));
     caveats.extend(hidden_steps(space));
     caveats
 }
@@ -148,7 +156,7 @@ fn restless_node(space: &Space) -> Option<String> {
 }
 
 /// The default network skips steps that change nothing and emit only notes, which is wrong if the history reacts to them.
-fn hidden_steps(space: &Space) -> Option<String> {
+fn hidden_steps(space: &Space) -> Option<Caveat> {
     if space.settings.network != Network::Monotone {
         return None;
     }
@@ -164,26 +172,25 @@ fn hidden_steps(space: &Space) -> Option<String> {
         quiet.filter_map(|step| Some((*histories.get(&step.before)?, step.deed))).take(MAX_SKIPPED_STEPS);
     skipped
         .any(|(history, deed)| catch(|| space.behaviour.observe(history, deed)) != Ok(history))
-        .then(|| gaps::SKIPPED_STEPS.into())
+        .then(gaps::skipped_steps)
 }
 
 /// Caveats about the limits of the model that a search has met, complete or not.
-pub(crate) fn limits_met(space: &Space) -> Vec<String> {
+pub(crate) fn limits_met(space: &Space) -> Vec<Caveat> {
     let settings = &space.settings;
     let outcomes = space.tables.outcomes().take_while(|_| !settings.bounds.is_empty());
     let exceeded = outcomes.filter_map(|outcome| space.exceeded_bound(outcome.after)).map(str::to_owned);
-    let mut caveats =
-        Vec::from_iter(naming("runs were not followed beyond these bounds", exceeded.collect()));
+    let mut caveats = Vec::from_iter(Caveat::naming(
+        CaveatKind::Bounds,
+        "runs were not followed beyond these bounds",
+        exceeded.collect(),
+    ));
     caveats.extend(gaps::of_crashes(space));
     if settings.faults.crashes > 0 && !settings.prologue.is_empty() {
-        caveats.push("no crash interrupts the prologue, or the first starts before it".into());
+        caveats.push(Caveat::new(
+            CaveatKind::PrologueCrashes,
+            "no crash interrupts the prologue, or the first starts before it",
+        ));
     }
     caveats
-}
-
-/// A caveat that ends with the first few of these names. `None` if there are none.
-pub(crate) fn naming(caveat: &str, names: BTreeSet<String>) -> Option<String> {
-    let more = names.len().saturating_sub(MAX_NAMED);
-    let named = shortened(names.into_iter().take(MAX_NAMED).reduce(|all, name| all + "; " + &name)?);
-    Some(if more == 0 { format!("{caveat}: {named}") } else { format!("{caveat}: {named}; and {more} more") })
 }

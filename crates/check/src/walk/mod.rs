@@ -96,6 +96,7 @@ use std::sync::OnceLock;
 use crate::base::dice::Dice;
 use crate::base::panics::catch;
 use crate::space::Space;
+use crate::space::caveat::Caveat;
 use crate::space::flaw::DECLARATION;
 use crate::space::gaps;
 use crate::space::live::{Alarm, LiveRun};
@@ -136,7 +137,7 @@ struct GoalCheck {
 }
 
 /// What the random runs of this space have left out so far.
-fn caveats(space: &Space) -> Vec<String> {
+fn caveats(space: &Space) -> Vec<Caveat> {
     catch(|| [limits_so_far(space), caveats_of_fair_runs(space)].concat()).unwrap_or_default()
 }
 
@@ -233,7 +234,7 @@ impl<'a> Walk<'a> {
     /// What the declaration has kept the walks of this space from doing so far, such as delivering a third copy of a message.
     /// These are the [caveats](crate::Findings::caveats) of a search that also apply to random runs, and one for the goals that
     /// must stay true. A single walk does not look for witnesses; a [hunt](Space::hunt) does.
-    pub fn caveats(&self) -> Vec<String> {
+    pub fn caveats(&self) -> Vec<Caveat> {
         caveats(self.space).into_iter().chain(sample::watched_briefly(self.space)).collect()
     }
 

@@ -12,10 +12,10 @@ use crate::base::panics::catch;
 use crate::search::Exploration;
 use crate::search::watch::Watcher;
 use crate::space::Space;
+use crate::space::caveat::CaveatKind;
 use crate::space::live::LiveRun;
 use crate::space::messages::numbers;
 use crate::space::state::Action;
-use crate::verify::caveats::GOALS_UNCHECKED;
 use crate::verify::findings::Findings;
 use crate::verify::{Searched, Verifier, blame, guarded};
 use crate::walk::{Violation, Walk, choices};
@@ -139,7 +139,9 @@ impl<'a> Sample<'a> {
         let mut findings = Verifier::new(space, watcher).conclude(exploration, Searched::AtRandom);
         if let Some(violation) = violation.filter(|_| !findings.is_violated()) {
             let has_checked_goals = space.is_goal(violation.property) || violation.is_in_fair_run(space);
-            findings.caveats.retain(|it| !has_checked_goals || !it.starts_with(GOALS_UNCHECKED));
+            if has_checked_goals {
+                findings.drop_caveats(CaveatKind::GoalsUnchecked);
+            }
             blame(&mut findings.report, violation.property, violation.trace(space));
         }
         findings

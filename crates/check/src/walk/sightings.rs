@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 
 use crate::base::panics::catch;
 use crate::space::Space;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::live::LiveRun;
 use crate::space::messages::numbers;
 use crate::walk::Walk;
@@ -52,11 +53,14 @@ impl Sightings {
         }
     }
 
-    pub(crate) fn notes(&self) -> Vec<String> {
+    pub(crate) fn notes(&self) -> Vec<Caveat> {
         let note = |statement, seen: &Mutex<BTreeMap<&str, bool>>| {
-            let missing: Vec<_> =
-                seen.lock().iter().filter(|(_, was_seen)| !**was_seen).map(|(name, _)| *name).collect();
-            (!missing.is_empty()).then(|| format!("{statement}: {}", missing.join("; ")))
+            let seen = seen.lock();
+            let missing = seen.iter().filter(|(_, was_seen)| !**was_seen).map(|(name, _)| *name);
+            let missing: Vec<_> = missing.collect();
+            (!missing.is_empty()).then(|| {
+                Caveat::new(CaveatKind::WeakProperty, format!("{statement}: {}", missing.join("; ")))
+            })
         };
         note(UNWITNESSED, &self.witnesses).into_iter().chain(note(NEVER_FALSE, &self.goals)).collect()
     }

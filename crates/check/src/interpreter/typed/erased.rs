@@ -23,6 +23,7 @@ use crate::faults::time::Window;
 use crate::interpreter::machines::{CellParts, Machines, Question, Ran, Sink};
 use crate::interpreter::{Interpreter, debug};
 use crate::space::behaviour::{Life, Source};
+use crate::space::caveat::Caveat;
 use crate::space::live::LiveNodes;
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
@@ -231,7 +232,7 @@ impl<M: Machine, H: History<M>> Machines for Typed<M, H> {
         history.get_mut::<H>().observe(&step.typed());
     }
 
-    fn observe_calls(&self, monitor: &mut Monitor, step: &AnyStep<'_>, note: &dyn Fn(&str)) {
+    fn observe_calls(&self, monitor: &mut Monitor, step: &AnyStep<'_>, note: &dyn Fn(Caveat)) {
         monitor.observe(self, &step.typed(), note);
     }
 

@@ -8,6 +8,7 @@ use super::LiveRun;
 use crate::base::panics::catch;
 use crate::faults::network::MAX_NODES;
 use crate::space::Space;
+use crate::space::caveat::CaveatKind;
 use crate::space::gaps;
 
 /// A dropped message is tried at this many first changes of its receiver.
@@ -19,7 +20,7 @@ impl LiveRun<'_> {
     /// Tests that the history ignores the step that was tried last, which the run skips.
     pub(super) fn test_skipped_step(&self, stimulus: u32) {
         if self.space.settings.has_history && catch(|| self.nodes.history_ignores(stimulus)) != Ok(true) {
-            self.space.behaviour.add_caveat(gaps::SKIPPED_STEPS);
+            self.space.behaviour.add_caveat(gaps::skipped_steps());
         }
     }
 
@@ -39,10 +40,10 @@ impl LiveRun<'_> {
 
         // Only the first example is kept. If the model acknowledges this gap, its runs go on and find ever more.
         let space = self.space;
-        if !space.behaviour.caveats().iter().any(|caveat| caveat.starts_with(gaps::REVIVAL)) {
+        if !space.behaviour.caveats().iter().any(|caveat| caveat.kind() == CaveatKind::WrongDead) {
             let step = space.told_step(space.step_of(self.number(node), message));
-            let gap = format!("{}: it dropped a message that would later do this\n{step}", gaps::REVIVAL);
-            space.behaviour.add_caveat(&gap);
+            let gap = gaps::wrong_dead(&format!("it dropped a message that would later do this\n{step}"));
+            space.behaviour.add_caveat(gap);
         }
     }
 }

@@ -9,10 +9,9 @@ use althing::observe::History;
 use crate::base::limits::Limits;
 use crate::declare::cluster::Cluster;
 use crate::space::Space;
+use crate::space::caveat::CaveatKind;
 use crate::tools::testing::Failure;
 use crate::tools::testing::notes::show;
-use crate::verify::caveats::GOALS_UNCHECKED;
-use crate::verify::liveness::INVARIANTS_UNCHECKED;
 use crate::verify::verify_safety;
 
 /// A test gives up after this time, so that a search without an end cannot hang it.
@@ -72,13 +71,15 @@ impl Space {
                 let trace = findings.properties.iter().find_map(|property| property.trace.clone());
                 return Err(Failure::new(findings.to_string(), trace));
             }
-            findings.caveats.retain(|caveat| !caveat.starts_with(GOALS_UNCHECKED));
+            findings.drop_caveats(CaveatKind::GoalsUnchecked);
             println!("{findings}");
             caveats.extend(findings.caveats);
         }
         if has_goals {
             let mut findings = self.verify_liveness(&limits.after(start.elapsed()));
-            findings.caveats.retain(|caveat| is_of_goal || caveat != INVARIANTS_UNCHECKED);
+            if !is_of_goal {
+                findings.drop_caveats(CaveatKind::InvariantsUnchecked);
+            }
             if !findings.is_ok() {
                 let trace = findings.goals.iter().find_map(|goal| goal.trace.clone());
                 return Err(Failure::new(findings.to_string(), trace));

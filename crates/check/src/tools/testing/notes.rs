@@ -4,8 +4,8 @@ use std::io::{Write, stderr};
 
 use parking_lot::Mutex;
 
+use crate::space::caveat::Caveat;
 use crate::trace::printable;
-use crate::verify::caveats::are_alike;
 
 /// How many different notes a process shows of its random runs.
 const MAX_NOTES: usize = 200;
@@ -17,20 +17,26 @@ pub(super) fn show(caveat: &str) {
 }
 
 /// Shows each of these notes, unless an earlier run of the same test has shown it.
-pub(super) fn show_new(caveats: Vec<String>) {
-    static SHOWN: Mutex<Vec<String>> = Mutex::new(Vec::new());
+pub(super) fn show_new(caveats: Vec<Caveat>) {
+    static SHOWN: Mutex<Vec<(Option<String>, Caveat)>> = Mutex::new(Vec::new());
+    let test = test_name();
     for caveat in caveats {
-        let line = line(&caveat);
         let mut shown = SHOWN.lock();
-        if shown.len() < MAX_NOTES && !shown.iter().any(|earlier| are_alike(earlier, &line)) {
-            shown.push(line);
+        if shown.len() < MAX_NOTES
+            && !shown.iter().any(|(other, earlier)| *other == test && earlier.is_like(&caveat))
+        {
+            shown.push((test.clone(), caveat.clone()));
             show(if shown.len() < MAX_NOTES { &caveat } else { "further notes are not shown" });
         }
     }
 }
 
 /// The test harness names each thread after its test.
+fn test_name() -> Option<String> {
+    std::thread::current().name().map(str::to_owned)
+}
+
 fn line(caveat: &str) -> String {
-    let test = std::thread::current().name().map_or_else(String::new, |name| format!(" in {name}"));
+    let test = test_name().map_or_else(String::new, |name| format!(" in {name}"));
     format!("althing-check: note{test}: {caveat}\n")
 }

@@ -16,8 +16,8 @@ use crate::base::claim::How;
 use crate::base::dice::mix;
 use crate::base::panics::catch;
 use crate::space::Space;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::state::State;
-use crate::verify::vacuity::naming;
 
 /// A run is given up once it has this many states.
 const MAX_STATES: usize = 3000;
@@ -75,14 +75,14 @@ pub(crate) fn asked_goals(space: &Space) -> impl Iterator<Item = usize> {
 }
 
 /// A note that names the `eventually_always` goals, because a random run cannot show that they stay true.
-pub(crate) fn watched_briefly(space: &Space) -> Option<String> {
+pub(crate) fn watched_briefly(space: &Space) -> Option<Caveat> {
     let goals = asked_goals(space).map(|goal| space.settings.goals[goal]);
     let lasting = goals.filter(|(_, how)| *how == How::AtLast).map(|(name, _)| name.to_owned());
     let statement = format!(
         "a random run watches these goals for at most {MAX_PATIENCE} ticks or {SETTLING_STEPS} steps; only \
          test() or verify_liveness() decides whether they stay true"
     );
-    naming(&statement, lasting.collect())
+    Caveat::naming(CaveatKind::GoalsWatchedBriefly, &statement, lasting.collect())
 }
 
 /// One way in which faults can end in this state. The variant decides which nodes are down, and which is first.

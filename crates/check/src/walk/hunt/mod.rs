@@ -16,16 +16,17 @@ use crate::base::panics::catch;
 use crate::search::watch::Watcher;
 use crate::space::Space;
 use crate::space::behaviour::Behaviour;
+use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::digests::DIGEST;
 use crate::space::flaw::DECLARATION;
 use crate::space::gaps;
 use crate::space::live::LiveRun;
 use crate::space::settings::Settings;
-use crate::verify::caveats::{GOALS_UNCHECKED, are_alike, common_caveats, endless_pasts, unchecked};
+use crate::verify::caveats::{common_caveats, endless_pasts, unchecked};
 use crate::verify::findings::Findings;
 use crate::verify::liveness::sample::{asked_goals, watched_briefly};
+use crate::verify::liveness::untold_miss;
 use crate::verify::liveness::verdict::Verdict;
-use crate::verify::liveness::{INVARIANTS_UNCHECKED, untold_miss};
 use crate::verify::report::Status;
 use crate::verify::verify_safety;
 use crate::verify::{blamed, declaration, flawed};
@@ -153,7 +154,9 @@ impl Hunter {
             has_searched_goals: false,
             unreached: Vec::new(),
             unused_events: Vec::new(),
-            caveats: unchecked(&space, limits).filter(|it| !it.starts_with(GOALS_UNCHECKED)).collect(),
+            caveats: unchecked(&space, limits)
+                .filter(|caveat| caveat.kind() != CaveatKind::GoalsUnchecked)
+                .collect(),
             walks: 0,
             progress: Progress::default(),
         };
@@ -197,7 +200,9 @@ impl Hunter {
         let settings = Settings { breaks_ties: true, ..self.space.settings.clone() };
         let space = self.space.variant(settings, self.space.behaviour.anew());
         let limits = self.limits();
-        let findings = space.verify_liveness(&Limits { time: limits.time.map(|left| left / 2), ..limits });
+        let mut findings =
+            space.verify_liveness(&Limits { time: limits.time.map(|left| left / 2), ..limits });
+        findings.drop_caveats(CaveatKind::InvariantsUnchecked);
         // The check also lists the goals that were not asked for, and anything else that it has found to be wrong.
         let is_wanted = |name| self.hunt.goals.contains(&name) || !space.is_goal(name) && name != DIGEST;
         let goals: Vec<_> = findings.goals.iter().filter(|goal| is_wanted(goal.name)).collect();
@@ -208,14 +213,15 @@ impl Hunter {
             let mut counterexample = blamed(&space, goal.name, trace, self.watcher.elapsed());
             counterexample.scope = findings.scope.clone();
             counterexample.caveats = findings.caveats.clone();
-            counterexample.caveats.retain(|caveat| caveat != INVARIANTS_UNCHECKED);
             self.hunt.counterexample = Some(counterexample);
         }
         let has_verdicts = goals.iter().all(|goal| goal.status != Status::Unknown);
         let trivial = goals.iter().filter(|goal| goal.status == Status::Holds && goal.missing == 0);
-        self.note(trivial.map(|goal| format!("the goal {} is never false, so it shows nothing", goal.name)));
+        let trivial =
+            trivial.map(|goal| format!("the goal {} is never false, so it shows nothing", goal.name));
+        self.note(trivial.map(|text| Caveat::new(CaveatKind::WeakProperty, text)));
         if !matches!(findings.cut, Some(Cut::Time | Cut::Memory | Cut::Interrupt)) {
-            self.note(findings.caveats.iter().filter(|caveat| *caveat != INVARIANTS_UNCHECKED).cloned());
+            self.note(findings.caveats.iter().cloned());
         }
         self.hunt.has_searched_goals = findings.cut.is_none() && has_verdicts;
         self.hunt.has_searched_goals
@@ -249,9 +255,10 @@ impl Hunter {
         } else if !findings.is_violated() {
             self.ladder.postpone(rung, time);
         } else if findings.properties.iter().all(|it| it.status != Status::Violated || it.name == DIGEST) {
-            self.note([
-                "the digest omits something, so the hunt went on without it; verify() shows what".into()
-            ]);
+            self.note([Caveat::new(
+                CaveatKind::Digest,
+                "the digest omits something, so the hunt went on without it; verify() shows what",
+            )]);
             self.space = self.space.without_digests();
             self.shared = self.space.behaviour.anew();
             self.ladder = Ladder::new(&self.space.settings);
@@ -347,9 +354,9 @@ impl Hunter {
         progress.depth = progress.depth.max(more.depth);
     }
 
-    fn note(&mut self, caveats: impl IntoIterator<Item = String>) {
+    fn note(&mut self, caveats: impl IntoIterator<Item = Caveat>) {
         for caveat in caveats {
-            if !self.hunt.caveats.iter().any(|known| are_alike(known, &caveat)) {
+            if !self.hunt.caveats.iter().any(|known| known.is_like(&caveat)) {
                 self.hunt.caveats.push(caveat);
             }
         }

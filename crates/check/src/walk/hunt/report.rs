@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::base::limits::Progress;
+use crate::space::caveat::Caveat;
 use crate::trace::{Trace, shortened};
 use crate::verify::findings::Findings;
 use crate::verify::scope::Scope;
@@ -26,7 +27,7 @@ pub struct Hunt {
     pub(super) unreached: Vec<Trace>,
     pub(super) unwitnessed: Vec<&'static str>,
     pub(super) unused_events: Vec<String>,
-    pub(super) caveats: Vec<String>,
+    pub(super) caveats: Vec<Caveat>,
     pub(super) walks: u64,
     pub(super) progress: Progress,
 }

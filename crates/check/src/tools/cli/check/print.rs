@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::agreement::{Agreement, Difference};
 use super::{CheckArgs, Engine, Explored, summary, verdict};
+use crate::space::caveat::CaveatKind;
 use crate::tools::cli::counterexample::{OutputArgs, to_json, with_origin};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::{Noted, acknowledged};
@@ -16,7 +17,6 @@ use crate::tools::cli::selection::{Selected, titled};
 use crate::tools::cli::table::{right, table};
 use crate::tools::cli::verdict::Verdict;
 use crate::trace::printable;
-use crate::verify::caveats::GOALS_UNCHECKED;
 use crate::verify::findings::Findings;
 use crate::verify::report::{PropertyReport, Report, Status};
 
@@ -128,7 +128,7 @@ pub(crate) fn report(all: &[Explored], planned: usize, args: &CheckArgs) -> Resu
     let out = stdout();
     let with_goals = runs().filter(|(explored, (_, findings))| {
         !explored.selected.model.liveness.is_empty() && !findings.has_goals
-            || findings.caveats().iter().any(|it| it.starts_with(GOALS_UNCHECKED))
+            || findings.has_caveat(CaveatKind::GoalsUnchecked)
     });
     let mut unchecked: Vec<_> = with_goals.map(|(explored, _)| explored.selected.model.name).collect();
     unchecked.dedup();

@@ -3,27 +3,35 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::search::watch::GROWTH_ADVICE;
-use crate::space::gaps::contains_words;
+use crate::space::caveat::{Caveat, CaveatKind, List, naming};
 use crate::tools::model::Model;
 use crate::tools::model::omission::Omission;
 use crate::trace::shortened;
 use crate::verify::coverage::{Coverage, MISSED_INPUTS, MISSED_TIMERS};
 use crate::verify::findings::Findings;
-use crate::verify::vacuity::naming;
 
 /// For timers and for inputs: how a note begins if nothing like the event has happened, and how if it has happened for another
 /// node, task or term. The second is common, and acknowledging it must not hide the first.
-const STATEMENTS: [(&str, &str); 2] = [
-    (MISSED_TIMERS, "these timers expired only with other numbers"),
-    (MISSED_INPUTS, "these inputs had an effect only with other numbers"),
+const STATEMENTS: [(Statement<'_>, Statement<'_>); 2] = [
+    (
+        (CaveatKind::MissedTimers, MISSED_TIMERS),
+        (CaveatKind::TimersWithOtherNumbers, "these timers expired only with other numbers"),
+    ),
+    (
+        (CaveatKind::MissedInputs, MISSED_INPUTS),
+        (CaveatKind::InputsWithOtherNumbers, "these inputs had an effect only with other numbers"),
+    ),
 ];
+
+/// The kind of a note, and the words before its list.
+type Statement<'a> = (CaveatKind, &'a str);
 
 /// What the check of one profile has left out.
 #[derive(Clone, Copy)]
 pub(crate) struct Noted<'a> {
     pub(super) model: &'a Model,
     pub(super) profile: &'a str,
-    pub(super) caveats: &'a [String],
+    pub(super) caveats: &'a [Caveat],
     pub(super) coverage: &'a [Coverage],
 }
 
@@ -33,7 +41,7 @@ impl<'a> Noted<'a> {
     }
 
     /// What all walks of a model have left out.
-    pub(crate) fn of_walks(model: &'a Model, caveats: &'a [String]) -> Self {
+    pub(crate) fn of_walks(model: &'a Model, caveats: &'a [Caveat]) -> Self {
         Self { model, profile: "walks", caveats, coverage: &[] }
     }
 }
@@ -51,7 +59,7 @@ pub(super) struct Note {
 impl Note {
     /// One line, with the first few names.
     pub(super) fn brief(&self) -> String {
-        naming(&self.statement, self.examples()).unwrap_or_else(|| self.statement.clone()) + &self.source
+        naming(&self.statement, &self.examples()).unwrap_or_else(|| self.statement.clone()) + &self.source
     }
 
     /// The statement, and a line for each kind of name.
@@ -90,8 +98,10 @@ pub(super) fn merge(checks: &[Noted]) -> Vec<Note> {
 fn merge_caveats(checks: &[Noted]) -> Vec<Note> {
     let mut groups: Vec<Vec<(&str, Note)>> = Vec::new();
     for check in checks {
-        let is_coverage = |caveat: &&String| check.coverage.iter().any(|it| caveat.starts_with(it.statement));
-        for note in check.caveats.iter().filter(|it| !is_coverage(it)).flat_map(|it| parse(check.model, it)) {
+        let is_coverage = |caveat: &&Caveat| check.coverage.iter().any(|events| events.kind == caveat.kind());
+        for note in
+            check.caveats.iter().filter(|it| !is_coverage(it)).flat_map(|it| notes_of(check.model, it))
+        {
             let fits = |group: &&mut Vec<(&str, Note)>| {
                 group.iter().all(|(profile, other)| *profile != check.profile && other.is_like(&note))
             };
@@ -116,8 +126,8 @@ fn merge_caveats(checks: &[Noted]) -> Vec<Note> {
 }
 
 /// Profiles divide the work, so an event is only missed if none of them covers it.
-fn merge_coverage(checks: &[Noted], (never, renumbered): (&str, &str)) -> Vec<Note> {
-    let all = || checks.iter().flat_map(|check| check.coverage).filter(|it| it.statement == never);
+fn merge_coverage(checks: &[Noted], (never, renumbered): (Statement<'_>, Statement<'_>)) -> Vec<Note> {
+    let all = || checks.iter().flat_map(|check| check.coverage).filter(|events| events.kind == never.0);
     let covered: BTreeSet<_> = all().flat_map(|it| &it.covered).collect();
     let kinds: BTreeSet<_> = covered.iter().map(|name| without_numbers(name)).collect();
     let missed = all().flat_map(|it| &it.missed).filter(|name| !covered.contains(name));
@@ -129,38 +139,54 @@ fn merge_coverage(checks: &[Noted], (never, renumbered): (&str, &str)) -> Vec<No
 }
 
 /// One note, or several if the model acknowledges a part of the caveat's list.
-fn parse(model: &Model, caveat: &str) -> Vec<Note> {
-    // If a model has bounds, its user lowers those, and needs no advice about Rust methods.
-    let caveat = caveat.strip_suffix(GROWTH_ADVICE).filter(|_| !model.keys.is_empty()).unwrap_or(caveat);
-    // Caveats name the methods of the library.
-    let text = caveat
-        .replace("verify_liveness()", "the command `liveness`")
-        .replace("verify()", "the command `check`");
-    // Each list of `naming` follows a statement about "these" things.
-    let list = text.split_once(": ").filter(|(statement, _)| contains_words(statement, "these"));
-    let parts =
-        list.map_or_else(Vec::new, |(statement, names)| by_omission(model, statement, names.split("; ")));
+fn notes_of(model: &Model, caveat: &Caveat) -> Vec<Note> {
+    let kind = caveat.kind();
+    let parts = caveat.list.as_ref().map_or_default(|List { statement, names }| {
+        by_omission(model, (kind, &for_commands(statement)), names.iter().map(String::as_str))
+    });
     let omission = match &parts[..] {
-        [] => omission(model, &text),
+        [] => omission(model, kind, None),
         [whole] => whole.omission,
         _ => return parts,
     };
-    vec![Note { statement: text, names: Vec::new(), source: String::new(), omission }]
+
+    // If a model has bounds, its user lowers those, and needs no advice about Rust methods.
+    let text = caveat.strip_suffix(GROWTH_ADVICE).filter(|_| !model.keys.is_empty()).unwrap_or(caveat);
+    vec![Note { statement: for_commands(text), names: Vec::new(), source: String::new(), omission }]
+}
+
+/// Caveats name the methods of the library. This names the commands instead.
+fn for_commands(text: &str) -> String {
+    text.replace("verify_liveness()", "the command `liveness`").replace("verify()", "the command `check`")
 }
 
 /// A note for the names that are not acknowledged, and one for those of each omission.
-fn by_omission<'a>(model: &Model, statement: &str, names: impl IntoIterator<Item = &'a str>) -> Vec<Note> {
+fn by_omission<'a>(
+    model: &Model,
+    (kind, statement): Statement<'_>,
+    names: impl IntoIterator<Item = &'a str>,
+) -> Vec<Note> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for name in names {
-        groups.entry(omission(model, &format!("{statement}: {name}"))).or_default().push(name.to_owned());
+        groups.entry(omission(model, kind, Some(name))).or_default().push(name.to_owned());
     }
     let note =
         |(omission, names)| Note { statement: statement.to_owned(), names, source: String::new(), omission };
     groups.into_iter().map(note).collect()
 }
 
-fn omission(model: &Model, text: &str) -> Option<Omission> {
-    model.omissions.iter().copied().find(|omission| contains_words(text, omission.quote))
+/// The omission that acknowledges a caveat of this kind, or this entry of its list.
+fn omission(model: &Model, kind: CaveatKind, entry: Option<&str>) -> Option<Omission> {
+    let is_named = |name| entry.is_some_and(|entry| contains_words(entry, name));
+    let mut omissions = model.omissions.iter().copied();
+    omissions.find(|omission| omission.kind == kind && omission.name.is_none_or(is_named))
+}
+
+/// Whether `quote` occurs in `text` without beginning or ending inside a word.
+fn contains_words(text: &str, quote: &str) -> bool {
+    let is_word = |char: char| char.is_alphanumeric() || char == '_';
+    let splits_word = |at: usize| text[..at].ends_with(is_word) && text[at..].starts_with(is_word);
+    text.match_indices(quote).any(|(start, _)| !splits_word(start) && !splits_word(start + quote.len()))
 }
 
 fn without_numbers(name: &str) -> String {

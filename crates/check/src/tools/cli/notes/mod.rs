@@ -62,7 +62,7 @@ impl NoteArgs {
         let unused = model.omissions.iter().filter(|it| notes.iter().all(|note| note.omission != Some(**it)));
         if self.in_full {
             text.extend(
-                unused.map(|it| format!("  unused: no note of this check needs omits({:?}, ..)\n", it.quote)),
+                unused.map(|omission| format!("  unused: no note of this check needs {}\n", omission.call())),
             );
         }
         text

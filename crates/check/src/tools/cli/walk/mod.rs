@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use clap::Args;
 
 use crate::space::Space;
+use crate::space::caveat::Caveat;
 use crate::tools::cli::counterexample::{OutputArgs, with_origin};
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::NoteArgs;
@@ -96,7 +97,7 @@ struct Walked {
     transitions: Vec<(&'static str, usize)>,
     /// The invariant or the goal that is violated.
     violated: Option<&'static str>,
-    caveats: Vec<String>,
+    caveats: Vec<Caveat>,
 }
 
 pub(crate) fn run(program: &Program, args: &WalkArgs) -> Result<Conclusion, CommandError> {

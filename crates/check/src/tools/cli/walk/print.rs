@@ -6,12 +6,12 @@ use comfy_table::Cell;
 use serde_json::{Value, json};
 
 use super::{Course, Walked};
+use crate::space::caveat::Caveat;
 use crate::tools::cli::error::CommandError;
 use crate::tools::cli::notes::{NoteArgs, Noted};
 use crate::tools::cli::output::{counted, grouped, stdout};
 use crate::tools::cli::table::{right, table};
 use crate::tools::cli::verdict::{Conclusion, Verdict};
-use crate::verify::caveats::are_alike;
 
 impl Course<'_> {
     /// The line of a walk. It depends on nothing but the model, the seed and the options that change the walk.
@@ -52,7 +52,7 @@ struct Total<'a> {
     /// The seeds that violate each property.
     violated: BTreeMap<&'static str, BTreeSet<u64>>,
     /// One of each kind.
-    caveats: Vec<String>,
+    caveats: Vec<Caveat>,
 }
 
 impl<'a> Summary<'a> {
@@ -82,7 +82,7 @@ impl<'a> Summary<'a> {
             *total.transitions.entry(name).or_default() += times;
         }
         for caveat in &walked.caveats {
-            if !total.caveats.iter().any(|known| are_alike(known, caveat)) {
+            if !total.caveats.iter().any(|known| known.is_like(caveat)) {
                 total.caveats.push(caveat.clone());
             }
         }

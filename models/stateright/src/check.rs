@@ -1,17 +1,19 @@
 //! Ways to check a [`System`]: [`search`] visits every state, [`fuzz`] follows one random run, and [`sample`] follows many.
 
+use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::Range;
-use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
-use std::{error, fmt, panic};
+use std::{error, fmt, thread};
 
-use stateright::{Checker, Expectation, HasDiscoveries, Model};
+use stateright::Expectation;
 
 pub use crate::mistakes::Mistake;
 use crate::run::{Bug, Run};
 use crate::system::{Scenario, System};
 use crate::{mistakes, odds};
+
+/// How often [`search`] shows its progress. Most tests end sooner, and so stay silent.
+const SECONDS_BETWEEN_LINES: u32 = 10;
 
 /// The length of the input of each run of [`sample`]. Each byte makes the run longer.
 const SAMPLE_BYTES: usize = 2_000;
@@ -20,10 +22,17 @@ const SAMPLE_BYTES: usize = 2_000;
 ///
 /// It first looks for a [`Mistake`] in the scenario. For wrong hashes and nondeterminism, that is a test on a few random runs.
 ///
-/// # Panics
-/// If a machine panics. The message names the step that caused it.
+/// Every ten seconds, it shows its progress on standard error. It fails at the scenario's [limit](Scenario::max_states).
 pub fn search<S: Scenario + Send + Sync + 'static>(system: System<S>) -> Result<usize, Failure> {
-    search_on_threads(system, 1, &mut |_| {})
+    let mut seconds = 0;
+
+    search_on_threads(system, 1, &mut |states| {
+        seconds += 1;
+        if seconds % SECONDS_BETWEEN_LINES == 0 {
+            // `cargo test` would hide the output of `eprintln!` until the test has failed.
+            _ = writeln!(io::stderr(), "searching: {states} states after {seconds} s");
+        }
+    })
 }
 
 /// Returns the same result as [`search`], but uses all cores. Each second, `progress` gets the number of states so far.
@@ -35,7 +44,9 @@ pub fn search_on_all_cores<S: Scenario + Clone + Send + Sync + 'static>(
 
     match search_on_threads(system.clone(), cores, &mut progress) {
         // A parallel search can find a different counterexample each time. A single thread is deterministic.
-        Err(Failure::Violated { .. }) if cores > 1 => search_on_threads(system, 1, &mut progress),
+        Err(Failure::Violated { .. } | Failure::Panicked { .. }) if cores > 1 => {
+            search_on_threads(system, 1, &mut progress)
+        }
         result => result,
     }
 }
@@ -69,7 +80,9 @@ pub fn sample<S: Scenario>(systems: &[System<S>], seeds: Range<u32>) -> Result<(
 
         let mut choose = odds::sampler(system, &bytes);
         let run = Run::follow_states(system, |state| {
-            unreached.retain(|witness| !(witness.condition)(system, state));
+            if state.paused_node().is_none() {
+                unreached.retain(|witness| !(witness.condition)(system, state));
+            }
             choose(state)
         });
         verdict(system, run)?;
@@ -98,7 +111,7 @@ pub fn violated_by_walk<S: Scenario>(system: &System<S>, bytes: &[u8]) -> Option
 }
 
 /// Why a check has failed.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Failure {
     /// A run violates an invariant.
@@ -113,7 +126,7 @@ pub enum Failure {
         /// The name of the property.
         property: &'static str,
     },
-    /// A machine or the scenario panics in a random run.
+    /// A machine or the scenario panics, or a node sends a message that no host could deliver.
     Panicked {
         /// The location and the message of the panic.
         panic: String,
@@ -122,6 +135,11 @@ pub enum Failure {
     },
     /// The scenario cannot be checked as it is.
     Mistaken(Mistake),
+    /// A search has reached the scenario's limit without finding a bug. The remaining states are unchecked.
+    TooLarge {
+        /// The value of [`Scenario::max_states`].
+        max_states: usize,
+    },
 }
 
 impl From<Mistake> for Failure {
@@ -144,11 +162,27 @@ impl fmt::Display for Failure {
                 write!(f, "\nIt {panic}")
             }
             Self::Mistaken(mistake) => mistake.fmt(f),
+            Self::TooLarge { max_states } => write!(
+                f,
+                "The search is incomplete: it has too many states, or too long runs, for a limit of {max_states} states.\n\
+                 Bound the scenario: limit its timeouts and inputs, so that no counter and no pile of messages grows for ever. \
+                 If it is bounded already, raise `Scenario::max_states`."
+            ),
         }
     }
 }
 
+/// `unwrap`, and a test that returns a failure, print it with `Debug`. A derived one would put the run on one line.
+impl fmt::Debug for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
 fn write_steps(f: &mut fmt::Formatter<'_>, steps: &[String]) -> fmt::Result {
+    if steps.is_empty() {
+        write!(f, "\n      The nodes start, and get the inputs of the setup.")?;
+    }
     for (number, step) in (1..).zip(steps) {
         write!(f, "\n{number:>4}. {step}")?;
     }
@@ -162,48 +196,11 @@ fn search_on_threads<S: Scenario + Send + Sync + 'static>(
     threads: usize,
     progress: &mut dyn FnMut(usize),
 ) -> Result<usize, Failure> {
-    mistakes::refuse_liveness(&system)?;
-    mistakes::refuse_standstill(&system)?;
+    // An empty run finds the bugs of the start and the setup, and the mistakes that every check refuses.
+    verdict(&system, Run::follow(&system, |_| None))?;
     mistakes::test_assumptions(&system)?;
 
-    let mut checker = system.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures).spawn_bfs();
-    join(checker.handles(), &mut || progress(checker.unique_state_count()));
-    let system = checker.model();
-
-    let mut unreached = None;
-    for property in system.properties() {
-        match (property.expectation, checker.discovery(property.name)) {
-            (Expectation::Always, Some(path)) => {
-                return Err(counterexample(Run::replay(system, path.into_actions())));
-            }
-            (Expectation::Sometimes, None) => unreached = Some(property.name),
-            (Expectation::Always, None)
-            | (Expectation::Sometimes, Some(_))
-            | (Expectation::Eventually, _) => {}
-        }
-    }
-
-    match unreached {
-        Some(property) => Err(Failure::Unreached { property }),
-        None => Ok(checker.unique_state_count()),
-    }
-}
-
-/// Waits for the checker's threads. Unlike stateright's own `join`, this keeps the message of a thread's panic.
-fn join(threads: Vec<JoinHandle<()>>, each_second: &mut dyn FnMut()) {
-    let mut last_call = Instant::now();
-    while !threads.iter().all(JoinHandle::is_finished) {
-        thread::sleep(Duration::from_millis(2));
-
-        if last_call.elapsed() >= Duration::from_secs(1) {
-            last_call = Instant::now();
-            each_second();
-        }
-    }
-
-    if let Err(payload) = threads.into_iter().try_for_each(JoinHandle::join) {
-        panic::resume_unwind(payload);
-    }
+    crate::search::run(system, threads, progress)
 }
 
 fn verdict<S: Scenario>(system: &System<S>, run: Run<'_, S>) -> Result<(), Failure> {
@@ -219,7 +216,7 @@ fn verdict<S: Scenario>(system: &System<S>, run: Run<'_, S>) -> Result<(), Failu
     Ok(())
 }
 
-fn counterexample<S: Scenario>(run: Run<'_, S>) -> Failure {
+pub(crate) fn counterexample<S: Scenario>(run: Run<'_, S>) -> Failure {
     let shrunk = run.shrink();
     let steps = shrunk.steps_in_words();
 

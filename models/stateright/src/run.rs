@@ -25,7 +25,8 @@ pub(crate) enum Bug {
 }
 
 impl<'a, S: Scenario> Run<'a, S> {
-    /// Lets `choose` pick one of the possible actions in each state, until it picks none or a bug appears.
+    /// Lets `choose` pick one of the possible actions in each state, until it picks none or a bug appears. If it
+    /// picks none in a paused step, that step continues.
     pub(crate) fn follow(
         system: &'a System<S>,
         mut choose: impl FnMut(Vec<Action<S::Node>>) -> Option<Action<S::Node>>,
@@ -46,18 +47,21 @@ impl<'a, S: Scenario> Run<'a, S> {
         invariants.retain(|property| property.expectation == Expectation::Always);
 
         let mut actions = Vec::new();
-        let mut state = system.initial_state();
 
         let outcome = panics::catch(|| {
+            let mut state = system.initial_state();
             loop {
-                if let Some(invariant) =
-                    invariants.iter().find(|invariant| !(invariant.condition)(system, &state))
+                // In a paused step, the machine is ahead of the history, so a true invariant could fail.
+                let paused = state.paused_node();
+                if paused.is_none()
+                    && let Some(invariant) =
+                        invariants.iter().find(|invariant| !(invariant.condition)(system, &state))
                 {
                     return Some(Bug::Violation(invariant.name));
                 }
 
                 // The action is recorded first, because it may panic.
-                let action = actions.push_mut(choose(&state)?);
+                let action = actions.push_mut(choose(&state).or(paused.map(Action::Continue))?);
                 system.apply(&mut state, action);
             }
         });
@@ -71,17 +75,17 @@ impl<'a, S: Scenario> Run<'a, S> {
     pub(crate) fn replay(system: &'a System<S>, actions: Vec<Action<S::Node>>) -> Self {
         let mut script = VecDeque::from(actions);
         Self::follow(system, |possible| {
-            let continuation = possible.iter().find(|action| matches!(action, Action::Continue(_)));
+            let is_paused = possible.iter().any(|action| matches!(action, Action::Continue(_)));
             while let Some(next) = script.front() {
                 if possible.contains(next) {
                     return script.pop_front();
                 }
-                if continuation.is_some() {
+                if is_paused {
                     break;
                 }
                 script.pop_front();
             }
-            continuation.cloned()
+            None
         })
     }
 
@@ -116,6 +120,11 @@ impl<'a, S: Scenario> Run<'a, S> {
     /// Describes each event and crash, with its writes, its outputs and its change of the history. A continuation counts as
     /// part of its step. A sent message appears only in the step that receives it.
     pub(crate) fn steps_in_words(&self) -> Vec<String> {
+        // The start or the setup may be what panics.
+        if self.actions.is_empty() {
+            return Vec::new();
+        }
+
         let mut steps: Vec<String> = Vec::new();
         let mut state = self.system.initial_state();
 

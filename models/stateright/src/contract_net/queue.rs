@@ -224,7 +224,7 @@ impl<R: Rules> QueueMarket<R> {
 /// The observer, if the manager has just completed a step.
 fn after_manager_step<S: Scenario<History = QueueHistory>>(state: &StateOf<S>) -> Option<&Observer> {
     let seen = &state.history.queue;
-    (seen.has_news && seen.has_read_disk && state.paused_node().is_none()).then_some(seen)
+    (seen.has_news && seen.has_read_disk).then_some(seen)
 }
 
 fn join(node: NodeId) -> manager::Input {

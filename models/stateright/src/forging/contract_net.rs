@@ -76,6 +76,11 @@ impl<R: Rules> Scenario for ForgingMarket<R> {
         false
     }
 
+    /// The states are finite at every size, and the user of the program chooses that size.
+    fn max_states(&self) -> usize {
+        usize::MAX
+    }
+
     fn timeouts(&self, node: &Self::Node, armed: &BTreeSet<Timer>) -> Vec<Timer> {
         let mut timers = self.market.timeouts(node, armed);
         timers.retain(|timer| !is_renewal(timer) && !is_deadline_without_bid(node, timer));

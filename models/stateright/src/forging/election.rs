@@ -71,6 +71,11 @@ impl<R: Rules> Scenario for ForgingServers<R> {
         false
     }
 
+    /// The states are finite at every size, and the user of the program chooses that size.
+    fn max_states(&self) -> usize {
+        usize::MAX
+    }
+
     // The rest is the same as in `Servers`.
 
     fn properties() -> Vec<Property<System<Self>>> {

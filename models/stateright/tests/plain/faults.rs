@@ -46,6 +46,12 @@ fn a_forged_message_to_an_unknown_node_is_refused() {
 }
 
 #[test]
+#[should_panic(expected = "a forged message goes from n700 to itself")]
+fn a_forged_message_to_its_own_sender_is_refused() {
+    start(Probes::<1> { nodes: &[RECEIVER], forged: vec![Envelope::new(RECEIVER, RECEIVER, ())] });
+}
+
+#[test]
 #[should_panic(expected = "no nodes")]
 fn a_scenario_without_nodes_is_refused() {
     start(Probes::<1> { nodes: &[], forged: Vec::new() });

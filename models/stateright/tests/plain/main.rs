@@ -15,12 +15,16 @@
 //! | [`stories`] | does a counterexample show what the nodes did? |
 //! | [`faults`] | does the system have every fault that it claims to have, and refuse a mistaken scenario? |
 //! | [`false_passes`] | does a check fail, and name the cause, if it would otherwise pass without checking? |
+//! | [`whole_steps`] | do properties judge only finished steps, and still see a crash within a step? |
+//! | [`unfinished`] | does a panic, a message to oneself or an unbounded counter end in a failure that a user can read? |
+//! | [`any_machine`] | can a scenario use a machine whose messages are not `Ord`, such as `Raft`? |
 //! | [`votes`] | does the election's history record each kind of unsynced vote, and only real leaders? |
 //! | [`wrapped`] | does a scenario that wraps a `Market` get a false alarm? |
 //! | [`program`] | does the program print its screen, a mutant's run and its usage, and serve the Explorer? |
 //!
 //! [`broken_rules`] and [`bugs`] have further mutants. [`mutated`] puts the latter into a scenario.
 
+mod any_machine;
 mod broken_rules;
 mod bugs;
 mod false_passes;
@@ -42,5 +46,7 @@ mod searches;
 #[path = "../../../../tests/support/size.rs"]
 mod size;
 mod stories;
+mod unfinished;
 mod votes;
+mod whole_steps;
 mod wrapped;

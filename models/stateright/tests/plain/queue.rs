@@ -65,7 +65,7 @@ fn random_runs_catch_a_wait_that_never_doubles() {
         ops
     }
 
-    assert_violates(RECALLS_WAIT, without_crashes(), never_doubles);
+    assert_violates(RECALLS_WAIT, select(clusters::queue(Published)), never_doubles);
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn random_runs_catch_a_gap_that_passes_an_open_task() {
         ops
     }
 
-    assert_violates(FLOOR_IS_TRUE, without_crashes(), sends_wider_gap);
+    assert_violates(FLOOR_IS_TRUE, select(clusters::queue(Published)), sends_wider_gap);
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn random_runs_catch_a_sync_for_each_forgotten_task() {
         tasks.into_iter().flat_map(forget).collect()
     }
 
-    assert_violates(FORGETS_IN_TIME, without_crashes(), forgets_one_by_one);
+    assert_violates(FORGETS_IN_TIME, select(clusters::queue(Published)), forgets_one_by_one);
 }
 
 #[test]
@@ -104,11 +104,4 @@ fn a_sample_fails_if_no_run_reaches_a_witness() {
 
     let unreached = Failure::Unreached { property: "a task waits for a recall" };
     assert_eq!(sample(&[without_tasks], 0..3), Err(unreached));
-}
-
-/// `with_bug` cannot tell an invariant that a step has paused halfway. Without crashes, no step does.
-fn without_crashes() -> impl Strategy<Value = System<QueueMarket<Published>>> {
-    let mut systems = clusters::queue(Published);
-    systems.retain(|system| system.max_crashes == 0);
-    select(systems)
 }

@@ -80,7 +80,6 @@ fn a_search_fails_if_too_little_happens() {
 }
 
 #[test]
-#[should_panic(expected = "n2 cannot stand\nThis step caused the panic: n2 times out: Election")]
 fn a_panic_in_a_machine_keeps_its_message_and_names_the_step() {
     fn panics(server: &mut Election, event: Event<Election>) -> Vec<Op<Election>> {
         let id = server.id();
@@ -89,7 +88,11 @@ fn a_panic_in_a_machine_keeps_its_message_and_names_the_step() {
     }
 
     let system = with_bug(three_servers(election::Published), panics, ONE_LEADER_PER_TERM);
-    let _ = search_on_all_cores(system, |_| {});
+    let result = search_on_all_cores(system, |_| {});
+
+    let Err(Failure::Panicked { panic, steps }) = result else { panic!("{result:?}") };
+    assert!(panic.ends_with("n2 cannot stand"), "{panic}");
+    assert_eq!(steps, ["n2 times out: Election\n      panics"]);
 }
 
 /// The length of the run with which the search violates the invariant. Panics if the search has another result.

@@ -1,19 +1,21 @@
 //! Cancelling or forgetting a task lets no two workers touch one thing, and no old award start work again.
 
-use althing::contract_net::Published;
+use althing::contract_net::{Published, Rules};
 use althing_stateright::check::{Failure, search};
 use althing_stateright::contract_net::{
     ForgettingMarket, ONE_WORKER_PER_THING, ONLY_HOLDERS_WORK, WORK_HAS_A_LEASE,
 };
+use althing_stateright::system::System;
 
 use crate::broken_rules::Mutant;
 use crate::bugs;
 use crate::properties::{backlogs, markets};
 use crate::random_mutants::{assert_caught, assert_violates};
+use crate::size::sized;
 
 #[test]
 fn no_order_of_cancelling_forgetting_and_late_messages_violates_a_guarantee() -> Result<(), Failure> {
-    search(ForgettingMarket::system(Published))?;
+    search(market(Published))?;
     Ok(())
 }
 
@@ -49,10 +51,15 @@ fn random_runs_catch_old_messages_that_start_the_work_again() {
     assert_caught(ONLY_HOLDERS_WORK, markets(Mutant::FloorIgnored));
 }
 
+/// The mutants get the same bounds, which shows that the quick search can fail too.
+fn market<R: Rules>(rules: R) -> System<ForgettingMarket<R>> {
+    System { max_timeouts: sized(Some(1), None), ..ForgettingMarket::system(rules) }
+}
+
 /// The search must violate the invariant, with a run that mentions these phrases in this order.
 #[track_caller]
 fn assert_story(mutant: Mutant, invariant: &str, phrases: &[&str]) {
-    let failure = search(ForgettingMarket::system(mutant)).expect_err("the search catches the mutant");
+    let failure = search(market(mutant)).expect_err("the search catches the mutant");
     assert!(matches!(failure, Failure::Violated { property, .. } if property == invariant), "{failure}");
 
     let run = failure.to_string();

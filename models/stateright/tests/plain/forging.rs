@@ -99,7 +99,9 @@ fn the_search_catches_forgotten_and_unsynced_votes() {
     let system = || ForgingServers::system(servers(3, 2));
 
     for bug in [bugs::leader_without_quorum_forgets_vote, bugs::pre_candidate_forgets_vote] {
-        steps_to_violate(NAMED_INVARIANT, with_bug(system(), bug, ONE_LEADER_PER_TERM));
+        // These bugs need no crash, and a search with crashes has every run of one without.
+        let system = System { max_crashes: sized(0, 1), ..system() };
+        steps_to_violate(NAMED_INVARIANT, with_bug(system, bug, ONE_LEADER_PER_TERM));
     }
     steps_to_violate(NAMED_INVARIANT, with_bug(system(), bugs::late_sync, VOTES_ARE_SYNCED));
 }
@@ -164,7 +166,7 @@ fn input_that_sends_bid(step: &str) -> Option<String> {
 fn all_cores_give_the_same_count_and_counterexample_as_one() {
     let correct = with_bug(ForgingServers::system(basic_servers(4, 1)), bugs::real_step, ONE_LEADER_PER_TERM);
 
-    let cluster = sized(servers(3, 1), basic_servers(3, 2));
+    let cluster = basic_servers(3, sized(1, 2));
     let buggy = with_bug(ForgingServers::system(cluster), bugs::missing_sync, ONE_LEADER_PER_TERM);
 
     for (system, is_correct) in [(correct, true), (buggy, false)] {

@@ -17,7 +17,7 @@ use proptest::sample::select;
 use crate::broken_rules::Mutant;
 use crate::bugs;
 use crate::properties::seeds;
-use crate::random_mutants::{assert_caught, assert_violates};
+use crate::random_mutants::{assert_caught_with_seeds, assert_violates};
 use crate::size::sized;
 
 proptest! {
@@ -49,7 +49,7 @@ fn random_runs_catch_each_broken_rule_of_the_queue() {
         (Mutant::ForgetsNamedAccount, FORGETS_IN_TIME),
         (Mutant::ForgottenMeansUnpaid, ACKS_ARE_TRUE),
     ] {
-        assert_caught(invariant, select(clusters::queue(mutant)));
+        assert_caught_with_seeds(sized(1, 20), invariant, select(clusters::queue(mutant)));
     }
 }
 

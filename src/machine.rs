@@ -182,6 +182,8 @@ pub type WriteOf<M> = <<M as Machine>::Durable as Durable>::Write;
 ///   [`Persistent::record`](crate::outbox::Persistent::record), which also emits the write.
 /// - An armed timer may expire at any time. If the machine stops or restarts a timer and the old expiry still
 ///   arrives, it does no harm.
+/// - It sends no message to its own node, because no host delivers one. Where a paper says "send to all,
+///   including yourself", the machine handles its own copy in the same step.
 pub trait Machine: Value {
     /// What a participant is told at its start: who it is, and who else takes part.
     type Config: Value;

@@ -24,7 +24,8 @@ fn violation(cluster: Cluster<Node, Tokens>) -> Trace {
 fn the_lease_holds_within_its_bound() {
     let findings = cluster(None).verify(&quiet());
     assert!(findings.is_ok(), "{findings}");
-    assert_eq!(findings.caveats(), ["runs were not followed beyond these bounds: three tokens"]);
+    let caveats: Vec<_> = findings.caveats().iter().map(ToString::to_string).collect();
+    assert_eq!(caveats, ["runs were not followed beyond these bounds: three tokens"]);
 }
 
 #[test]

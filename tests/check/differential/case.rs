@@ -39,7 +39,7 @@ pub(super) struct Links {
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub(super) struct Faults {
-    /// How many equal messages can be in flight. `None` is the monotone network.
+    /// How many equal messages can be in flight. `None` is the monotone network. With 255, the cluster states no limit.
     pub(super) copies: Option<u8>,
     pub(super) crashes: u8,
     pub(super) losses: u8,
@@ -64,6 +64,8 @@ pub(super) struct Events {
     pub(super) choice_phase: Option<u8>,
     /// The phase in which a node cannot crash.
     pub(super) safe_phase: Option<u8>,
+    /// How many nodes may stop for good. Only the tests of such stops raise it.
+    pub(super) stops: u8,
     /// The phase that exceeds the bound on states.
     pub(super) beyond_phase: Option<u8>,
     /// Inputs spend the first budget, and timers the second.
@@ -285,6 +287,7 @@ fn events(nodes: u8) -> impl Strategy<Value = Events> {
                     closed_node,
                     choice_phase,
                     safe_phase,
+                    stops: 0,
                     beyond_phase,
                     budgets,
                     crashes_spend,

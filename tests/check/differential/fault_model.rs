@@ -23,22 +23,23 @@ pub(super) fn crashing(case: &Case) -> Case {
 }
 
 /// What the naive explorer reaches, unless the case is too large or its machine is broken.
-fn naively_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
+pub(super) fn naively_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
     match explore(case) {
         Explored::Complete(found) if found.shortest[CONTRACT].is_none() => Ok(found.combinations),
         _ => Err(TestCaseError::reject("too large, or broken")),
     }
 }
 
-fn combination(view: &View<'_, Node, Past>) -> Combination {
-    (view.cells().map(|cell| (cell.machine.clone(), cell.disk.0)).collect(), view.history().clone())
+pub(super) fn combination(view: &View<'_, Node, Past>) -> Combination {
+    let running = view.cells().filter(|cell| view.running().any(|machine| machine.config.id == cell.node));
+    (running.map(|cell| (cell.machine.clone(), cell.disk.0)).collect(), view.history().clone())
 }
 
 fn reached(case: &Case) -> HashSet<Combination> {
     reached_by(case, |space| drop(space.shortest_within(0).verify(&limits(case))))
 }
 
-fn reached_by(case: &Case, search: impl FnOnce(Space)) -> HashSet<Combination> {
+pub(super) fn reached_by(case: &Case, search: impl FnOnce(Space)) -> HashSet<Combination> {
     let shown = Arc::new(Mutex::new(HashSet::new()));
     let record = shown.clone();
     // A witness that is never true sees every state that is reached, and no other.
@@ -51,7 +52,7 @@ fn reached_by(case: &Case, search: impl FnOnce(Space)) -> HashSet<Combination> {
 }
 
 /// Checks that the kit and the naive explorer reach the same nodes, disks and histories, and returns what the kit reaches.
-fn compare_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
+pub(super) fn compare_reached(case: &Case) -> Result<HashSet<Combination>, TestCaseError> {
     let expected = naively_reached(case)?;
     let found = reached(case);
     prop_assert_eq!(found.difference(&expected).next(), None, "the kit makes this up");

@@ -1,6 +1,5 @@
 //! On random machines, the story of a missed goal must replay, and must say nothing that its steps contradict.
 
-use althing::NodeId;
 use althing_check::Model;
 use althing_check::trace::{self, Happening, Trace, read_header};
 use althing_check::walk::Walk;
@@ -24,7 +23,7 @@ fn the_story_of_a_missed_goal_replays_and_is_true() {
 /// Few of the other cases keep ordered links busy, or drop a message from one.
 #[test]
 fn the_story_of_busy_links_replays_and_is_true() {
-    let kinds = ["cycle", "dead", "full link", "full link of a node that is down"];
+    let kinds = ["cycle", "dead", "full link", "down"];
     for_random_cases(20, &kinds, |case, count| {
         let mut case = case.clone().with_two_nodes_at_most();
         case.links = case.links.or(Some(case::Links { capacity: case.phases[0], breaks: false }));
@@ -41,7 +40,7 @@ fn the_story_of_busy_links_replays_and_is_true() {
 }
 
 /// Timer 0 is armed at each start. In every phase, it arms itself again, and also has these effects.
-fn add_heartbeat(case: &mut Case, effects: &[Effect]) {
+pub(super) fn add_heartbeat(case: &mut Case, effects: &[Effect]) {
     case.table.starts.iter_mut().for_each(|start| start.effects.push(Effect::Arm(0)));
     for phase in 0..PHASES {
         let rule = &mut case.table.rules[usize::from(phase) * EVENTS + 2];
@@ -94,7 +93,8 @@ fn check_stories(mut case: Case, count: &dyn Fn(&'static str)) -> TestCaseResult
         let Some(cause) = fair_cause(story) else { continue };
         check_replay(&model, story, cause, count)?;
         check_losses(story, cause, count)?;
-        check_advice(&case, story, cause, count)?;
+        check_advice(story, cause, count)?;
+        check_down(story, cause)?;
 
         let features = [
             (has_named_budgets(&case), "named budgets"),
@@ -136,11 +136,6 @@ fn check_replay(model: &Model, story: &Trace, cause: &str, count: &dyn Fn(&'stat
 
 /// A message that has arrived is not called lost, unless the story speaks of another copy.
 fn check_losses(story: &Trace, cause: &str, count: &dyn Fn(&'static str)) -> TestCaseResult {
-    let number_after = |text: &str, words: &str| {
-        let (_, rest) = text.split_once(words)?;
-        rest.split(|char: char| !char.is_ascii_digit()).next()?.parse::<usize>().ok()
-    };
-
     for remark in cause.lines() {
         let (steps, lost) = if let Some(lost) = remark.strip_prefix("lost by then: ") {
             (number_after(cause, "faults end after step "), lost)
@@ -168,23 +163,26 @@ fn arrival(line: &trace::Line) -> Option<String> {
     is_handled.then(|| format!("{message} from {from} to {}", line.node))
 }
 
-/// Only a link between two running nodes can be emptied, so only there does a larger capacity help.
-fn check_advice(case: &Case, story: &Trace, cause: &str, count: &dyn Fn(&'static str)) -> TestCaseResult {
-    let Some(remark) = cause.lines().find(|remark| remark.starts_with("the story ends early")) else {
-        return Ok(());
-    };
-    if !remark.contains("is full") {
-        // Nothing else is in the way, except a node that is down and whose deadlines never let time pass.
-        prop_assert!(case.events.windows.is_some() && cause.contains("is down from then on"), "{story}");
-        return Ok(());
+/// Only a full link can end a story early.
+fn check_advice(story: &Trace, cause: &str, count: &dyn Fn(&'static str)) -> TestCaseResult {
+    if let Some(remark) = cause.lines().find(|remark| remark.starts_with("the story ends early")) {
+        prop_assert!(remark.contains("a larger capacity"), "{story}");
+        count("full link");
     }
-
-    let is_down = |node: NodeId| cause.contains(&format!("{node} is down from then on"));
-    let ends: Vec<_> =
-        NodeSet::first(case.table.nodes).iter().filter(|node| remark.contains(&node.to_string())).collect();
-    prop_assert_eq!(ends.len(), 2, "{}", story);
-    let has_down_end = ends.into_iter().any(is_down);
-    prop_assert_eq!(remark.contains("a larger capacity"), !has_down_end, "{}", story);
-    count(if has_down_end { "full link of a node that is down" } else { "full link" });
     Ok(())
+}
+
+/// A node that is down takes no step after faults have ended.
+fn check_down(story: &Trace, cause: &str) -> TestCaseResult {
+    let faults_end = number_after(cause, "faults end after step ").unwrap_or(0);
+    for line in &story.lines[faults_end..] {
+        let is_down = cause.contains(&format!("{} is down from then on", line.node));
+        prop_assert!(!is_down || !matches!(line.input, Happening::Event(_)), "{story}");
+    }
+    Ok(())
+}
+
+fn number_after(text: &str, words: &str) -> Option<usize> {
+    let (_, rest) = text.split_once(words)?;
+    rest.split(|char: char| !char.is_ascii_digit()).next()?.parse().ok()
 }

@@ -2,7 +2,7 @@
 
 use althing::observe::{History, Step};
 use althing::{NodeSet, Op};
-use althing_check::{CaveatKind, Faults, Goal, How, Liveness, Model, Space, Spill};
+use althing_check::{CaveatKind, Faults, Goal, How, Liveness, Model, Space, Spill, Tamper};
 
 use super::*;
 
@@ -81,6 +81,39 @@ fn a_node_without_a_disk_crashes_only_on_request() {
         assert_eq!(findings.scope().faults.crashes, servers);
         violation(&cluster(servers).crashes(1).verify(&quiet()), "Remembers");
     }
+}
+
+#[test]
+fn the_nodes_that_can_crash_names_do_crash() {
+    let cluster = || {
+        Cluster::<Volatile>::new([()])
+            .inputs([()])
+            .each_step("Remembers", |step| !step.before.0 || step.after.0)
+    };
+    assert!(cluster().verify(&quiet()).is_ok());
+    assert!(cluster().can_crash(|_| true).crashes(0).verify(&quiet()).is_ok());
+
+    violation(&cluster().can_crash(|_| true).verify(&quiet()), "Remembers");
+    violation(&cluster().can_crash(|_| true).can_crash(|_| false).verify(&quiet()), "Remembers");
+}
+
+#[test]
+fn a_declared_fault_that_cannot_happen_is_refused() {
+    let cluster = || Cluster::<Volatile>::new([()]).inputs([()]);
+    let refusals = [
+        (cluster().can_crash(|_| false), "can_crash() forbids it"),
+        (cluster().budgets([1], |_| None).crashes_spend(|_| Some(0)), "crashes_spend() needs crashes()"),
+        (cluster().tamper(Tamper::default()).tamper(Tamper::default()), "tamper() was called twice"),
+    ];
+    for (cluster, cause) in refusals {
+        fails(&cluster.verify(&quiet()), "Declaration", &[cause]);
+    }
+}
+
+#[test]
+fn a_node_that_sends_to_itself_is_told_what_to_do() {
+    let cluster = toys(1, |toy, event, out| event.into_iter().for_each(|_| out.send(toy.id, 7)));
+    fails(&verify(cluster.inputs([()])), "Contract", &["n0 sends 7 to itself", "handle it in the same step"]);
 }
 
 /// A toy whose timer sets `x` to 1, if it has started.

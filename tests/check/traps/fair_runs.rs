@@ -186,15 +186,15 @@ fn credits<const IS_AT_START: bool>() -> Cluster<Toy> {
 
 #[test]
 fn a_goal_that_needs_a_message_that_was_left_out_says_so() {
-    for story in all_fail(&credits::<true>().into_space(), "Paid") {
+    for story in all_fail(&credits::<true>().copies(2).into_space(), "Paid") {
         assert!(story.contains("more equal messages were sent than can be in flight"), "{story}");
     }
-    all_pass(&credits::<true>().copies(3).into_space());
+    all_pass(&credits::<true>().into_space());
 }
 
 #[test]
 fn the_limit_on_equal_messages_does_not_end_a_fair_run() {
-    let space = credits::<false>().into_space();
+    let space = credits::<false>().copies(2).into_space();
     let mut walk = Walk::new(&space);
     assert_eq!(walk.wander(0, 10, || false), Ok(()));
     assert!(walk.caveats().iter().any(|caveat| caveat.contains("more equal messages")));
@@ -287,8 +287,11 @@ fn the_story_of_a_goal_begins_with_who_is_down_and_ends_with_each_node() {
     let story = trace.story();
     let down = story.lines().next().and_then(|line| line.strip_prefix("down once faults have ended: "));
     let (_, nodes) = story.split_once("after the last step:\n").expect("it ends with the nodes");
-    let marked: Vec<_> =
-        nodes.lines().filter_map(|line| Some(line.trim().split_once(" (down): ")?.0)).collect();
+    let marked: Vec<_> = nodes
+        .lines()
+        .map(str::trim)
+        .filter_map(|line| line.strip_suffix(": down").or(line.split_once(" (down): ").map(|(node, _)| node)))
+        .collect();
     assert_eq!((down, marked.len(), nodes.lines().count()), (Some(&*marked.join(", ")), 2, 3), "{story}");
 }
 

@@ -19,6 +19,7 @@ mod reduced;
 mod resumed;
 mod searches;
 mod skipped_runs;
+mod stops;
 mod stories;
 mod symmetry;
 mod timers;

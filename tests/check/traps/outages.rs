@@ -219,7 +219,6 @@ fn broadcast<const RELAYS: bool>(may_be_down: fn(NodeId) -> bool) -> Cluster<Toy
     cluster
         .inputs([()])
         .environment(|toy, _| toy.id == n(0) && toy.disk.0 == 0)
-        .can_crash(|toy| toy.id == n(0))
         .live(Liveness {
             expires: |(), _| 1,
             may_be_first: |_, _| true,
@@ -235,7 +234,8 @@ fn a_node_can_stay_down_without_a_restart() {
     let networks: [fn(Cluster<Toy>) -> Cluster<Toy>; 2] =
         [|it| it.ordered_links(2), |it| it.network(Network::InFlight)];
     for network in networks {
-        let live = |cluster| network(cluster).into_space().verify_liveness(&quiet());
+        let live =
+            |cluster| network(cluster).can_crash(|toy| toy.id == n(0)).into_space().verify_liveness(&quiet());
         let findings = live(broadcast::<false>(|node| node == n(0)).crashes(1));
         let story = findings.to_string();
         assert!(
@@ -251,14 +251,14 @@ fn a_node_can_stay_down_without_a_restart() {
 }
 
 #[test]
-fn a_node_that_cannot_crash_goes_down_only_between_steps() {
+fn a_node_of_may_be_down_that_cannot_crash_goes_down_only_between_steps() {
     let live = |can_crash: fn(&Toy) -> bool| {
         let cluster = broadcast::<false>(|node| node == n(0)).network(Network::InFlight);
         cluster.crashes(1).can_crash(can_crash).into_space().verify_liveness(&quiet())
     };
     let findings = live(|toy| toy.id == n(0) && toy.disk.0 == 1);
-    assert!(findings.is_ok() && notes(&findings, "can_crash() spares a node"), "{findings}");
-    assert!(notes(&live(|toy| toy.id == n(1)), "can_crash() spares a node"));
+    assert!(findings.is_ok() && notes(&findings, "may_stay_down() lifts this"), "{findings}");
+    assert!(notes(&live(|toy| toy.id == n(1)), "may_stay_down() lifts this"));
     assert!(!notes(&live(|toy| toy.id == n(0)), "only between two steps"));
 }
 

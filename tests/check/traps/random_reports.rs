@@ -185,7 +185,7 @@ fn a_goal_that_lapses_late_passes_only_with_a_note() {
         let space = cluster.into_space();
         let mut walk = Walk::new(&space);
         assert_eq!(walk.wander(0, 5, || false), Ok(()));
-        walk.caveats().concat()
+        walk.caveats().iter().map(ToString::to_string).collect::<String>()
     };
     let text = notes(cluster().eventually_always("Trusted", |toys| toys[1].x == 0));
     assert!(["64 ticks", "only test()", "Trusted"].iter().all(|words| text.contains(words)), "{text}");

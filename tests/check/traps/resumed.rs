@@ -47,7 +47,7 @@ fn broadcasters(inputs: u8) -> Cluster<Toy> {
 #[test]
 fn a_resumed_search_remembers_merged_messages() {
     remembers(
-        &broadcasters(3).network(Network::InFlight).into_space(),
+        &broadcasters(3).network(Network::InFlight).copies(2).into_space(),
         true,
         "more equal messages were sent",
     );

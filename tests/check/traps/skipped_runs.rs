@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use althing::NodeSet;
 use althing::observe::{Cause, History, Step};
-use althing::{NodeSet, Op};
 use althing_check::time::Window;
 use althing_check::walk::{Walk, choices};
 use althing_check::{CaveatKind, Model, Space};
@@ -77,29 +77,76 @@ fn a_property_that_can_tell_an_interrupted_broadcast_fails_with_symmetry() {
     passes(&Model::of("twin", cluster::<false>));
 }
 
-#[test]
-fn a_history_that_reads_notes_fails() {
-    #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-    struct Heard(bool);
+/// The values that have been proposed, as bits. An input proposes 1, and a message its content.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct Proposals(u32);
 
-    impl History<Toy> for Heard {
-        fn observe(&mut self, step: &Step<'_, Toy>) {
-            self.0 |= step.performed.contains(&Op::Output(()));
+impl History<Toy> for Proposals {
+    fn observe(&mut self, step: &Step<'_, Toy>) {
+        match step.cause {
+            Cause::Event(Event::Input(())) => self.0 |= 1 << 1,
+            Cause::Event(Event::Message { message, .. }) => self.0 |= 1 << message,
+            Cause::Event(Event::Timer(())) | Cause::Restart => {}
         }
     }
+}
 
-    /// The first input changes the node. Each further one only has an output.
-    fn cluster<const IS_NOTE: bool>() -> Cluster<Toy, Heard> {
+/// n0 proposes 2 and 3. n1 decides the first proposal that it gets, and ignores the later ones.
+fn decider() -> Cluster<Toy, Proposals> {
+    let rule: Rule = |toy, event, out| match event {
+        None if toy.id == n(0) => [2, 3].into_iter().for_each(|value| out.send(n(1), value)),
+        Some(Event::Input(())) if toy.x == 0 => toy.x = 1,
+        Some(Event::Message { message, .. }) if toy.x == 0 => toy.x = message,
+        _ => {}
+    };
+    Cluster::<Toy, Proposals>::new(configs(2, rule))
+        .crashes(0)
+        .inputs([()])
+        .environment(|toy, _| toy.id == n(1))
+        .always("Validity", |view| {
+            view.machines().all(|toy| toy.x == 0 || view.history().0 >> toy.x & 1 == 1)
+        })
+}
+
+#[test]
+fn a_history_sees_the_events_that_a_node_ignores() {
+    passes(&Model::of("decider", decider));
+
+    // At most one of the three proposals changes the node.
+    for (name, check) in CHECKS {
+        let space = decider().always("NotAll", |view| view.history().0 != 0b1110).into_space();
+        assert!(check(&space).is_some_and(|failure| failure.contains("NotAll")), "{name}");
+    }
+}
+
+#[test]
+fn a_dead_message_that_the_history_would_notice_fails() {
+    let cluster = || decider().dead(|_, _, toy| toy.x > 0);
+    fails_unless_acknowledged(cluster, CaveatKind::WrongDead, "the history would notice");
+}
+
+#[test]
+fn a_write_behind_that_nobody_acknowledges_fails() {
+    fn cluster() -> Cluster<Toy> {
         let rule: Rule = |toy, event, out| match event {
-            Some(_) if toy.x == 0 => toy.x = 1,
-            Some(_) => out.output(()),
+            Some(_) if toy.disk.0 == 0 => toy.disk.record_behind(1, out),
+            Some(_) => toy.x = 1,
             None => {}
         };
-        Cluster::new(configs(1, rule)).crashes(0).inputs([()]).notes(|()| IS_NOTE)
+        toys(1, rule).inputs([()]).environment(|toy, _| toy.disk.0 == 0)
     }
 
-    fails_unless_acknowledged(cluster::<true>, CaveatKind::SkippedSteps, "the history depends on notes");
-    passes(&Model::of("twin", cluster::<false>));
+    fails_unless_acknowledged(
+        cluster,
+        CaveatKind::UnacknowledgedWrites,
+        "declare that input with acknowledges()",
+    );
+    passes(&Model::of("acknowledged", || cluster().acknowledges(|_| Some(()))));
+    passes(&Model::of("never reported", || cluster().acknowledges(|_| None)));
+
+    // The node waits for the acknowledgement, but that is no fault of its own.
+    let waiting = cluster().deadlock_free(|view| view.machines().all(|toy| toy.x == toy.disk.0));
+    violation(&verify(waiting), "Declaration");
 }
 
 #[test]

@@ -71,7 +71,10 @@ where
         .sometimes("a client has read", |view| view.machines().any(|actor| has_read(actor.state())))
         .verify(&Limits { threads: case.threads, ..Limits::default() });
     // Stateright's networks have no bounds, so ours must not be met.
-    let is_bounded = findings.caveats().iter().any(|caveat| matches!(caveat.kind(), CaveatKind::LinkCapacity | CaveatKind::Copies));
+    let is_bounded = findings
+        .caveats()
+        .iter()
+        .any(|caveat| matches!(caveat.kind(), CaveatKind::LinkCapacity | CaveatKind::Copies));
     assert!(findings.is_ok() && !is_bounded, "{findings}");
     findings.progress.unique_states
 }

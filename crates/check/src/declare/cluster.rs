@@ -42,6 +42,7 @@ use crate::faults::time::Window;
 ///   [environment](Cluster::environment) and [budgets](Cluster::budgets) limit both.
 /// - Any message in the [network](Network) arrives.
 /// - A node [crashes](Cluster::crashes) and restarts from its disk. A crash can also interrupt a step or a start.
+/// - A node that [may stay down](Cluster::may_stay_down) crashes, and never restarts.
 /// - With [`Network::InFlight`], a message is lost or duplicated, or the network is cut in two, as
 ///   often as [`Faults`] allows. With the default network all of this happens anyway.
 /// - In a cluster with [time](Cluster::timed), a tick passes.
@@ -51,7 +52,7 @@ use crate::faults::time::Window;
 /// | to | use |
 /// |---|---|
 /// | say what can happen | [`inputs`](Self::inputs), [`choices`](Self::choices), [`prologue`](Self::prologue), [`first`](Self::first), [`timed`](Self::timed) |
-/// | say what can go wrong | [`crashes`](Self::crashes), [`can_crash`](Self::can_crash), [`network`](Self::network), [`ordered_links`](Self::ordered_links), [`breaks`](Self::breaks), [`faults`](Self::faults), [`copies`](Self::copies), [`repeat_prologue`](Self::repeat_prologue) |
+/// | say what can go wrong | [`crashes`](Self::crashes), [`can_crash`](Self::can_crash), [`may_stay_down`](Self::may_stay_down), [`network`](Self::network), [`ordered_links`](Self::ordered_links), [`breaks`](Self::breaks), [`faults`](Self::faults), [`copies`](Self::copies), [`repeat_prologue`](Self::repeat_prologue) |
 /// | say what must hold | [`always`](Self::always), [`each_node`](Self::each_node), [`each_step`](Self::each_step), [`sometimes`](Self::sometimes), [`linearizable`](Self::linearizable), [`deadlock_free`](Self::deadlock_free), [`recoverable`](Self::recoverable), [`eventually`](Self::eventually), [`live`](Self::live) |
 /// | keep the search finite | [`environment`](Self::environment), [`budget`](Self::budget), [`bound_states`](Self::bound_states), [`bound_messages`](Self::bound_messages) |
 /// | have fewer states | [`symmetric`](Self::symmetric), [`dead`](Self::dead), [`notes`](Self::notes) |
@@ -59,9 +60,10 @@ use crate::faults::time::Window;
 /// | explore it | [`verify`](Self::verify), [`hunt`](Self::hunt), [`world`](Self::world), [`into_space`](Self::into_space) |
 ///
 /// Properties, goals, bounds and all lists add up: a second call of [`inputs`](Self::inputs), [`choices`](Self::choices),
-/// [`first`](Self::first), [`prologue`](Self::prologue), [`budgets`](Self::budgets) or [`transitions`](Self::transitions) keeps
+/// [`first`](Self::first), [`prologue`](Self::prologue), [`budgets`](Self::budgets), [`can_crash`](Self::can_crash),
+/// [`may_stay_down`](Self::may_stay_down) or [`transitions`](Self::transitions) keeps
 /// what the first has declared. [`faults`](Self::faults) keeps the limits that it does not set. A second call of
-/// [`linearizable`](Self::linearizable) fails the check. A second call of any other method replaces the setting of the first,
+/// [`linearizable`](Self::linearizable) or [`tamper`](Self::tamper) fails the check. A second call of any other method replaces the setting of the first,
 /// and gets a [caveat](crate::Findings::caveats).
 ///
 /// `H` is a [`History`], for invariants that need to know what happened before. Implement it for a type
@@ -121,10 +123,15 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self
     }
 
-    /// With [`Network::InFlight`], how many equal messages can be in flight, so that a message that is sent twice can
-    /// arrive twice. The minimum is 1. The default is 2, or 8 for [foreign](crate::foreign) nodes without a
-    /// digest. The [caveats](crate::Findings::caveats) of a check say if it has
-    /// met this limit. With the default network, every message can arrive any number of times anyway.
+    /// Limits how many equal messages can be in flight on [`Network::InFlight`]. Further ones never arrive, and a
+    /// [caveat](crate::Findings::caveats) says if that has happened. The minimum is 1.
+    ///
+    /// Without this call, no message is lost in that way: a search raises its own limit until all fit, up to 255. The search fails if a
+    /// node can send the same message for ever, as with a heartbeat or a retry without a [budget](Self::budget). Then
+    /// `copies(2)` is the usual choice.
+    ///
+    /// With the default network, every message can arrive any number of times while faults last. There, the limit applies only
+    /// once faults have ended, and 1 counts as 2.
     #[must_use]
     pub fn copies(mut self, copies: u8) -> Self {
         self.options.set_copies(copies);
@@ -134,8 +141,9 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// How many crashes may happen in a run. A node can crash between any two operations of a step, of its first start or of
     /// a restart. It restarts from its disk. Interrupting a restart takes two crashes.
     ///
-    /// Without this call, a run has one crash, and only of a node that [has a disk](Machine::has_disk). With it, any node can
-    /// crash, and `crashes(0)` turns crashes off.
+    /// Without this call, a run has one crash, and only of a node that [has a disk](Machine::has_disk) or that
+    /// [`can_crash`](Self::can_crash) names. With it, any node can crash, and `crashes(0)` turns crashes off. For nodes that
+    /// crash and never restart, call [`may_stay_down`](Self::may_stay_down).
     ///
     /// A [`History`] and the properties of steps see what was performed until then, with [`Step::crashed`] set. They may not
     /// see a step that has written, sent and output nothing.
@@ -155,14 +163,18 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self
     }
 
-    /// Which nodes can [crash](Self::crashes). The default is all. With several [roles](althing::roles), for example,
-    /// `|node| node.as_replica().is_some()` spares the clients. It is asked about the machine before a step, and
+    /// Which nodes can [crash](Self::crashes) and restart, with or without a disk. No other node does. Unless you call `crashes`, a run has one crash. With
+    /// several [roles](althing::roles), for example, `|node| node.as_replica().is_some()` spares the clients. A second call adds
+    /// its nodes, and a check fails if the function is never true, unless you call `crashes(0)`.
+    ///
+    /// The function is asked about the machine before a step, and
     /// about the one that a start returns. A broadcast after which a node can no longer crash is not
     /// [symmetric](Self::symmetric), because no crash can follow its last message.
     #[must_use]
     pub fn can_crash(mut self, can_crash: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
-        self.typed.can_crash = Some(Box::new(can_crash));
-        self.called("can_crash")
+        self.typed.can_crash.push(Box::new(can_crash));
+        self.options.calls.add_up("can_crash");
+        self
     }
 
     /// Random choices. A machine has no randomness, so it waits for its host to draw one of several inputs. `choices`
@@ -229,7 +241,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// Lets the host acknowledge *writes behind*, which no sync follows in their step: those made with
     /// [`record_behind`](althing::outbox::Persistent::record_behind). `by` returns the input which tells
     /// the node that this write, and every one before it, is durable. It returns `None` if the host does
-    /// not report this write. Without this method it reports none.
+    /// not report this write.
+    ///
+    /// Without this call, a check fails if a node makes a write behind. If your host never reports them, say so with
+    /// `acknowledges(|_| None)`.
     ///
     /// Until a write behind is acknowledged, or until the next sync, it is not on the disk. A crash keeps
     /// the first few writes behind and loses the others; every number is tried. The oldest one can be
@@ -275,8 +290,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.called("dead").property("DeadIsDead", Condition::DeadIsDead)
     }
 
-    /// Which outputs are only notes for the host's log, such as `Refused`. A step that changes nothing
-    /// and only emits notes is skipped. A [`History`] may not see it, so a check fails if it depends on notes.
+    /// Which outputs are only notes for the host's log, such as `Refused`. A step that only emits notes
+    /// is skipped, unless it changes its node or the [`History`].
     #[must_use]
     pub fn notes(mut self, is_note: fn(&M::Output) -> bool) -> Self {
         self.typed.is_note = is_note;
@@ -313,7 +328,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.called("tamper")
     }
 
-    /// An invariant: it must be true in every reachable state.
+    /// An invariant: it must be true in every reachable state. [`may_stay_down`](Self::may_stay_down) says how it sees a node
+    /// that has stopped.
     ///
     /// # Panics
     /// If there are more than [`MAX_PROPERTIES`](crate::search::MAX_PROPERTIES). This applies to all methods that add a property.
@@ -373,6 +389,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// use [`Network::InFlight`] or [`ordered_links`](Self::ordered_links). Nodes that stay busy without progress are not
     /// at rest: [`eventually`](Self::eventually) finds those.
     ///
+    /// `is_done` sees only the nodes that run, so it fails if one of them waits for a node that [has stopped](Self::may_stay_down).
+    ///
     /// A cluster with a heartbeat never comes to rest, so this invariant would examine nothing. The report then has a missing
     /// witness, and is not ok.
     #[must_use]
@@ -389,19 +407,20 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// Liveness as an invariant: from every reachable state, the cluster must recover soon after faults
-    /// end.
+    /// end. Nodes that [have stopped](Self::may_stay_down) take no part.
     #[must_use]
     pub fn recoverable(self, name: &'static str, recovery: Recovery<M>) -> Self {
         self.property(name, Condition::Recoverable(Box::new(recovery)))
     }
 
     /// Goals that every fair run must reach once faults have ended. [`verify`](Self::verify) checks them after the
-    /// invariants. A second call adds its goals, and replaces the other fields.
+    /// invariants. A second call adds its goals and the nodes that may be down, and replaces the other fields.
     #[must_use]
     pub fn live(mut self, mut liveness: Liveness<M>) -> Self {
         for goal in &liveness.goals {
             self.options.live_goals.push((goal.name, goal.how));
         }
+        self.options.add_may_be_down(liveness.may_be_down);
         if let Some(earlier) = self.typed.liveness.take() {
             liveness.goals.splice(..0, earlier.goals);
         }

@@ -6,6 +6,7 @@ use althing::observe::History;
 
 use crate::base::claim::How;
 use crate::declare::cluster::Cluster;
+use crate::faults::down::Group;
 
 /// Liveness goals in one line.
 impl<M: Machine, H: History<M>> Cluster<M, H> {
@@ -32,11 +33,31 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self
     }
 
-    /// Demands that the goals are also reached while up to `count` of these nodes are down for good. For a protocol that needs
-    /// a majority, pass the largest minority, such as one of three servers.
+    /// Declares *crash-stop* faults: up to `count` of these nodes may crash and never restart. For a protocol that needs a
+    /// majority, pass the largest minority, such as one of three servers.
     ///
-    /// A goal sees only the machines that run, so find a node by its id and not by its index. With [`crashes`](Self::crashes),
-    /// a node can also go down in the middle of a step.
+    /// Such a node can stop at any point of a step or a start, for example in the middle of a broadcast. It needs no disk, and
+    /// neither [`crashes`](Self::crashes) nor [`can_crash`](Self::can_crash) applies. Messages to it are dropped.
+    ///
+    /// On [`Network::InFlight`](crate::Network::InFlight), the messages that it has sent still arrive. If your paper's links may
+    /// lose the last messages of a crashed sender, use [`ordered_links`](Self::ordered_links), or the default network.
+    ///
+    /// Invariants and goals both apply to these runs:
+    ///
+    /// - Goals, [`deadlock_free`](Self::deadlock_free) and [`recoverable`](Self::recoverable) see only the nodes that run. So find
+    ///   a node by its id, and not by its index. They demand nothing once all nodes have stopped.
+    /// - In [`always`](Self::always) and [`sometimes`](Self::sometimes), `view.machines()` includes a stopped node in its last
+    ///   state, as uniform agreement needs. [`view.running()`](crate::View::running) leaves it out, as "at most one leader" needs.
+    /// - A node that stops within a step shows the state after that step, although some effects are missing. So `always` also
+    ///   accepts an invariant that is true without such a node.
+    /// - [`each_step`](Self::each_step) and the [`History`] see an interrupted step with
+    ///   [`Step::crashed`](althing::observe::Step::crashed). The history learns of every stop through one more step, which has the
+    ///   cause `Restart`, is `crashed`, and has no effects. Its `after` is the node's last state or, if `crashes` can restart
+    ///   that node, the state after a restart.
+    ///
+    /// Each call counts. Calls without a common node add up: after `may_stay_down(1, servers).may_stay_down(1, clients)`, a server
+    /// and a client can both be down. Calls with a common node are alternatives: after
+    /// `may_stay_down(1, all).may_stay_down(2, clients)`, either any one node or two clients can be down.
     ///
     /// ```
     /// # use althing::{NodeSet, raft::election::{Config, Election}};
@@ -53,9 +74,8 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// ```
     #[must_use]
     pub fn may_stay_down(mut self, count: u8, nodes: NodeSet) -> Self {
-        self.options.max_down = count;
-        self.options.may_stay_down = if count == 0 { NodeSet::EMPTY } else { nodes };
-        self.called("may_stay_down")
+        self.options.may_stay_down.add(Group { count, nodes });
+        self
     }
 
     /// Sets how many steps the longest random schedule may take before a [random run](crate::walk#the-goals) reports a goal
@@ -105,7 +125,8 @@ pub struct Liveness<M: Machine> {
     /// checked.
     pub may_be_first: fn(machines: &[&M], node: NodeId) -> bool,
     /// Whether the goals must also be reached while this node is down for good. Only one is down at a time, unless
-    /// [`Cluster::may_stay_down`] allows more.
+    /// [`Cluster::may_stay_down`] allows more. Prefer that method, which also lets a node stop within a step, and shows those
+    /// runs to the invariants.
     pub may_be_down: fn(NodeId) -> bool,
     /// Whether to follow a run further when a node is in this state. If any run is abandoned, no goal
     /// counts as reached. The random schedules of a [walk](crate::walk#the-goals) ignore this.

@@ -10,7 +10,8 @@ use crate::declare::calls::Calls;
 use crate::declare::erased::{AnyStimulus, Renamer};
 use crate::declare::property::PropertyKind;
 use crate::faults::budget::{Budgets, MOST_BUDGETS};
-use crate::faults::network::{Faults, MAX_NODES, MOST_ALIKE, Network};
+use crate::faults::down::DownSets;
+use crate::faults::network::{Faults, MAX_COPIES, MAX_NODES, MOST_ALIKE, Network};
 use crate::space::digests::Digests;
 use crate::space::settings::Settings;
 
@@ -30,10 +31,6 @@ const FAIR_STEPS_IF_FOREIGN: usize = 10_000;
 /// The default of [`Cluster::crashes`](crate::Cluster::crashes) for nodes with a disk.
 const CRASHES: u8 = 1;
 
-/// The defaults of [`Cluster::copies`](crate::Cluster::copies). The runs of foreign nodes without a digest end anyway.
-const COPIES: u8 = 2;
-const COPIES_WITH_PASTS: u8 = 8;
-
 /// What the methods of a [`Cluster`](crate::Cluster) have declared. The user's closures are in [`Typed`](super::typed::Typed).
 #[derive(Default)]
 pub(crate) struct Options {
@@ -41,7 +38,7 @@ pub(crate) struct Options {
     pub(super) calls: Calls,
     network: Network,
     pub(super) faults: Faults,
-    /// Whether `faults.crashes` is the user's choice. Otherwise, the nodes with a disk get the default.
+    /// Whether `faults.crashes` is the user's choice. Otherwise, the nodes with a disk or those of `can_crash` get the default.
     pub(crate) states_crashes: bool,
     /// How many nodes [have a disk](althing::Machine::has_disk).
     pub(super) disks: usize,
@@ -71,8 +68,9 @@ pub(crate) struct Options {
     pub(super) live_goals: Vec<(&'static str, How)>,
     pub(super) goals: Vec<(&'static str, How)>,
     /// The arguments of [`Cluster::may_stay_down`](crate::Cluster::may_stay_down).
-    pub(super) max_down: u8,
-    pub(crate) may_stay_down: NodeSet,
+    pub(super) may_stay_down: DownSets,
+    /// The nodes of [`Liveness::may_be_down`](crate::Liveness::may_be_down).
+    pub(super) may_be_down: NodeSet,
     pub(super) fair_steps: Option<usize>,
     /// Whether the type of the history is not `()`.
     pub(super) has_history: bool,
@@ -121,6 +119,11 @@ impl Options {
     pub(super) fn set_crashes(&mut self, crashes: u8) {
         self.calls.set("crashes", "crashes", &mut self.faults.crashes, crashes);
         self.states_crashes = true;
+    }
+
+    pub(super) fn add_may_be_down(&mut self, may_be_down: fn(NodeId) -> bool) {
+        let named = NodeSet::first(self.nodes as u8).iter().filter(|node| may_be_down(*node));
+        self.may_be_down = self.may_be_down.union(named.collect());
     }
 
     /// # Panics
@@ -188,30 +191,32 @@ impl Options {
         let is_even = network == Network::Monotone && self.faults.cuts == 0;
         assert!(self.renamer.is_none() || is_even, "a symmetric cluster needs Network::Monotone and no cuts");
         let is_by_past = self.is_foreign && self.digests.is_none();
-        let has_default_crash = !self.states_crashes && self.disks > 0;
+        let is_counted = network == Network::InFlight && self.link_capacity.is_none();
+        let copies = self.copies.unwrap_or(MAX_COPIES);
         Settings {
             nodes: self.nodes,
             network,
             faults: Faults {
-                crashes: if has_default_crash { CRASHES } else { self.faults.crashes },
+                crashes: if self.has_default_crash() { CRASHES } else { self.faults.crashes },
                 losses: self.breaks.unwrap_or(self.faults.losses),
                 ..self.faults
             },
-            copies: match network {
-                Network::Monotone => 1,
-                Network::InFlight if self.link_capacity.is_some() => 1,
-                Network::InFlight if is_by_past => self.copies.unwrap_or(COPIES_WITH_PASTS),
-                Network::InFlight => self.copies.unwrap_or(COPIES),
-            },
+            copies: if is_counted { copies } else { 1 },
+            // The default network has no limit while faults last, so it delivers a repeated message afterwards too.
+            fair_copies: if is_counted { copies } else { copies.max(2) },
+            raises_copies: self.copies.is_none() && self.link_capacity.is_none(),
             link_capacity: self.link_capacity,
             has_breaks: self.breaks.is_some(),
             has_actors: self.has_actors,
             bounds: self.bounds.clone(),
             has_expires: self.calls.has("live"),
             conflict: self.conflict(),
-            spares_nodes: self.calls.has("can_crash") || has_default_crash && self.disks < self.nodes,
+            spares_nodes: self.calls.has("can_crash") || self.has_default_crash() && self.disks < self.nodes,
             has_choices: self.calls.has("choices"),
             has_history: self.has_history || self.has_specification(),
+            remembers: self.remembers,
+            // A dishonest host may drop a sync, which makes a write behind of a write that the machine waits for.
+            needs_acknowledges: !self.calls.has("acknowledges") && !self.calls.has("tamper"),
             of_rest: self.bits_of(PropertyKind::DoneAtRest),
             inputs: self.inputs,
             first: self.first.iter().map(|stimulus| stimulus.node).collect(),
@@ -239,13 +244,23 @@ impl Options {
             transitions: self.transitions.clone(),
             claims: self.properties.iter().map(|&(name, kind)| Claim { name, about: kind.about() }).collect(),
             goals: [&self.live_goals[..], &self.goals].concat(),
-            max_down: self.max_down.max(1),
+            stops: self.may_stay_down.clone(),
+            down: self.may_stay_down.clone().sharing_with(self.may_be_down),
             fair_steps: self.fair_steps.unwrap_or(if self.is_foreign {
                 FAIR_STEPS_IF_FOREIGN
             } else {
                 FAIR_STEPS
             }),
         }
+    }
+
+    /// Whether nodes without a disk can crash too.
+    pub(crate) fn crashes_without_disk(&self) -> bool {
+        self.states_crashes || self.calls.has("can_crash")
+    }
+
+    fn has_default_crash(&self) -> bool {
+        !self.states_crashes && (self.disks > 0 || self.calls.has("can_crash"))
     }
 
     /// Two calls that contradict each other.
@@ -264,8 +279,19 @@ impl Options {
         if !self.has_specification() && outcomes.iter().any(|method| self.calls.has(method)) {
             return Some("unknown_outcome(), failed_outcome() and resumes_call() need linearizable()");
         }
-        if self.may_stay_down.iter().any(|node| node.index() >= self.nodes) {
+        if self.may_stay_down.nodes().iter().any(|node| node.index() >= self.nodes) {
             return Some("may_stay_down() names a node that is not in the cluster");
+        }
+        if self.may_stay_down.groups().iter().any(|group| group.nodes.is_empty()) {
+            return Some("may_stay_down() names no node");
+        }
+        if self.calls.count("tamper") > 1 {
+            return Some("tamper() was called twice, but a cluster has one host: combine the two");
+        }
+        if self.crash_spends.is_some() && !self.crashes_without_disk() && self.disks == 0 {
+            return Some(
+                "crashes_spend() needs crashes(), because no node has a disk, so none crashes by default",
+            );
         }
         let loses = self.breaks.is_some() && self.faults.losses > 0;
         loses.then_some("breaks() cannot be combined with Faults::losses: only a break loses messages")

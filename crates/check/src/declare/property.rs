@@ -4,13 +4,15 @@ use std::ops::Deref;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use althing::machine::{Event, Machine};
-use althing::node::NodeId;
+use althing::node::{NodeId, NodeSet};
 use althing::observe::{History, Step};
 
 use crate::base::claim::About;
+use crate::base::panics::catch;
 use crate::declare::recover::Recovers;
 use crate::declare::values::Values;
 use crate::faults::cell::{Cell, Stimulus};
+use crate::space::behaviour::Life;
 use crate::space::live::Transit;
 use crate::space::messages::Messages;
 use crate::space::state::Nodes;
@@ -83,8 +85,26 @@ impl PropertyKind {
 pub struct View<'a, M: Machine, H: History<M>> {
     cells: Cells<'a, M>,
     history: &'a H,
+    stopped: Stopped,
+    /// The stopped nodes that the view leaves out.
+    hidden: NodeSet,
     /// Set when someone looks at the nodes.
     has_looked: Option<&'a AtomicBool>,
+}
+
+/// The nodes that are down for good.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Stopped {
+    pub(crate) all: NodeSet,
+    within_step: NodeSet,
+}
+
+impl Stopped {
+    pub(crate) fn set(&mut self, node: NodeId, life: Life) {
+        let set = |nodes: NodeSet, is_in| if is_in { nodes.with(node) } else { nodes.without(node) };
+        self.all = set(self.all, life.is_stopped());
+        self.within_step = set(self.within_step, life == Life::Stopped { within_step: true });
+    }
 }
 
 /// Where the nodes are.
@@ -120,16 +140,30 @@ impl<'a, M: Machine> Cells<'a, M> {
 }
 
 impl<'a, M: Machine, H: History<M>> View<'a, M, H> {
-    pub(crate) fn new(values: &'a Values, nodes: Nodes) -> Self {
+    pub(crate) fn new(values: &'a Values, nodes: Nodes, stopped: Stopped) -> Self {
         Self {
             cells: Cells::Explored(values, nodes),
             history: values.histories.get(nodes.history).history.get(),
+            stopped,
+            hidden: NodeSet::EMPTY,
             has_looked: None,
         }
     }
 
-    pub(crate) fn of_running(cells: &'a [Cell<M>], history: &'a H) -> Self {
-        Self { cells: Cells::Running(cells), history, has_looked: None }
+    pub(crate) fn of_running(cells: &'a [Cell<M>], history: &'a H, stopped: Stopped) -> Self {
+        Self { cells: Cells::Running(cells), history, stopped, hidden: NodeSet::EMPTY, has_looked: None }
+    }
+
+    pub(crate) fn without_stopped(&self) -> Self {
+        Self { hidden: self.stopped.all, ..*self }
+    }
+
+    /// Whether an invariant is true of all nodes, or without some of those that have stopped within a step.
+    ///
+    /// Such a node shows the machine after the step, although some effects are missing. So it may seem to have decided without
+    /// an output, which no real observer could see. The same machine is judged strictly if the node stops after that step.
+    pub(crate) fn satisfies(&self, holds: &dyn Fn(&Self) -> bool) -> bool {
+        holds(self) || is_true_of_subset(self.stopped.within_step, &|hidden| holds(&Self { hidden, ..*self }))
     }
 
     /// The same, but it sets this flag when someone looks at the nodes.
@@ -140,8 +174,13 @@ impl<'a, M: Machine, H: History<M>> View<'a, M, H> {
     /// The nodes, each with its machine, disk and timers.
     pub fn cells(&self) -> impl Iterator<Item = &'a Cell<M>> + Clone + use<'a, M, H> {
         raise(self.has_looked);
-        let cells = self.cells;
-        (0..cells.count()).map(move |place| cells.get(place))
+        let Self { cells, hidden, .. } = *self;
+        (0..cells.count()).map(move |place| cells.get(place)).filter(move |cell| !hidden.contains(cell.node))
+    }
+
+    /// The machines of the nodes that have not [stopped](crate::Cluster::may_stay_down), in the order of the nodes.
+    pub fn running(&self) -> impl Iterator<Item = &'a M> + Clone + use<'a, M, H> {
+        self.without_stopped().machines()
     }
 
     /// The machines, each with the name of its node.
@@ -225,6 +264,13 @@ impl<'a, M: Machine, H: History<M>> Deref for Scene<'a, M, H> {
     fn deref(&self) -> &View<'a, M, H> {
         &self.view
     }
+}
+
+/// Whether `holds` is true of a non-empty subset of these nodes. It may panic if it looks for a node that the subset hides.
+fn is_true_of_subset(nodes: NodeSet, holds: &dyn Fn(NodeSet) -> bool) -> bool {
+    let all = nodes.bits();
+    let subsets = std::iter::successors(Some(all), |bits| Some(bits.checked_sub(1)? & all));
+    subsets.take_while(|bits| *bits != 0).any(|bits| catch(|| holds(NodeSet::from_bits(bits))) == Ok(true))
 }
 
 /// Loads before it stores, to avoid contention on the flag's cache line.

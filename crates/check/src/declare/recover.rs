@@ -35,7 +35,7 @@ pub struct Recovery<M: Machine> {
 
 /// A [`Recovery`] as a trait object, so that its run is compiled only for the clusters that declare one.
 pub(crate) trait Recovers<M: Machine>: Send + Sync {
-    /// Whether the nodes reach the goal from these cells.
+    /// Whether the nodes reach the goal from these cells, which are those of all that run.
     fn succeeds(&self, cells: &mut dyn Iterator<Item = &Cell<M>>, host: &Host<M>) -> bool;
     fn is_at_goal(&self, machines: &[&M]) -> bool;
 }
@@ -62,9 +62,9 @@ struct Run<'a, M: Machine> {
 
 impl<M: Machine> Run<'_, M> {
     fn reaches(mut self, recovery: &Recovery<M>) -> bool {
-        let nodes = NodeSet::first(self.cells.len() as u8);
+        let nodes: NodeSet = self.cells.iter().map(|cell| cell.node).collect();
         // What was written before faults ended is durable now.
-        nodes.iter().for_each(|node| self.acknowledge(node));
+        (0..self.cells.len()).for_each(|place| self.acknowledge(place));
         self.deliver()
             && (0..recovery.rounds).any(|round| {
                 let mut timers = (recovery.schedule)(round, nodes).into_iter();
@@ -75,10 +75,11 @@ impl<M: Machine> Run<'_, M> {
 
     /// The timer expires where it is armed, and all messages are delivered. `false` if they never end.
     fn expire(&mut self, timer: M::Timer, at: NodeSet) -> bool {
-        for node in at {
-            if self.cells[node.index()].timers.contains(&timer) {
+        for place in 0..self.cells.len() {
+            let node = self.cells[place].node;
+            if at.contains(node) && self.cells[place].timers.contains(&timer) {
                 // The schedule ignores windows, so the host must not take this for a late expiry.
-                self.cells[node.index()].stopped.clear();
+                self.cells[place].stopped.clear();
                 self.handle(node, Event::Timer(timer));
             }
         }
@@ -99,7 +100,9 @@ impl<M: Machine> Run<'_, M> {
     }
 
     fn handle(&mut self, node: NodeId, event: Event<M>) {
-        let Some(cell) = self.cells.get_mut(node.index()) else { return };
+        // A message to a node that has stopped is dropped.
+        let Some(place) = self.cells.iter().position(|cell| cell.node == node) else { return };
+        let cell = &mut self.cells[place];
         self.host.acknowledge(cell, &event);
         let ops = self.host.step(cell, event);
         self.host.perform(cell, &ops);
@@ -108,13 +111,14 @@ impl<M: Machine> Run<'_, M> {
                 self.flight.push_back((to, Event::Message { from: node, message }));
             }
         }
-        self.acknowledge(node);
+        self.acknowledge(place);
     }
 
     /// Acknowledges the node's next write before anything else happens.
-    fn acknowledge(&mut self, node: NodeId) {
-        if let Some(input) = self.host.due(&self.cells[node.index()]) {
-            self.flight.push_front((node, Event::Input(input)));
+    fn acknowledge(&mut self, place: usize) {
+        let cell = &self.cells[place];
+        if let Some(input) = self.host.due(cell) {
+            self.flight.push_front((cell.node, Event::Input(input)));
         }
     }
 }

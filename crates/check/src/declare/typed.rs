@@ -22,7 +22,8 @@ pub(crate) struct Typed<M: Machine, H: History<M>> {
     pub(crate) inputs: Vec<Event<M>>,
     /// Returns the input that a node gets when its connection to a peer breaks.
     pub(crate) reset: Option<fn(&M::Config, NodeId) -> M::Input>,
-    pub(crate) can_crash: Option<Box<dyn Fn(&M) -> bool + Send + Sync>>,
+    /// A node can crash if any of these says so, or if there are none.
+    pub(crate) can_crash: Vec<Box<dyn Fn(&M) -> bool + Send + Sync>>,
     pub(crate) choices: Vec<Box<dyn Fn(&M) -> Vec<M::Input> + Send + Sync>>,
     /// For each call of `budgets`, the indices of its budgets, and which of them an event spends.
     pub(crate) spends: Vec<(Range<usize>, Box<OfEvent<M, Option<usize>>>)>,
@@ -60,7 +61,7 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
             host: Host::default(),
             inputs: Vec::new(),
             reset: None,
-            can_crash: None,
+            can_crash: Vec::new(),
             choices: Vec::new(),
             spends: Vec::new(),
             spends_named: Vec::new(),

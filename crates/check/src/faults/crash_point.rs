@@ -80,6 +80,10 @@ pub(crate) struct CrashPoints {
     pub(crate) optional: Vec<Optional>,
     /// If `required` is only a sample, the number of all points and their limit.
     pub(crate) excess: Option<(usize, usize)>,
+    /// Whether the node can crash at these points and then restart.
+    pub(crate) can_restart: bool,
+    /// Whether the node can stop for good at these points.
+    pub(crate) can_stop: bool,
     /// How many operations come before the first that leaves a trace.
     traceless: usize,
 }

@@ -3,6 +3,7 @@
 pub(crate) mod budget;
 pub(crate) mod cell;
 pub(crate) mod crash_point;
+pub(crate) mod down;
 pub mod host;
 pub(crate) mod network;
 pub mod time;

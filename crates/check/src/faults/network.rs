@@ -6,6 +6,9 @@ pub const MAX_NODES: usize = 9;
 /// The most nodes of a symmetric cluster: more have too many permutations to try.
 pub(crate) const MOST_ALIKE: usize = 6;
 
+/// The most equal messages that can be in flight.
+pub(crate) const MAX_COPIES: u8 = u8::MAX;
+
 /// How the network treats messages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Network {
@@ -17,8 +20,8 @@ pub enum Network {
     #[default]
     Monotone,
     /// A message is in flight until it arrives or is lost. [`Faults`] limits how many messages are
-    /// lost or duplicated, and how often the network is cut. Two equal messages can be
-    /// in flight, unless [`Cluster::copies`](crate::Cluster::copies) allows more. A crash can lose the message
+    /// lost or duplicated, and how often the network is cut. A message that is sent three
+    /// times arrives three times: see [`Cluster::copies`](crate::Cluster::copies). A crash can lose the message
     /// that its node is handling, but no other.
     ///
     /// This has more states than `Monotone`, and fewer behaviours. Use it if your protocol relies on

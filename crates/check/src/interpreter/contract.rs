@@ -70,7 +70,10 @@ impl Interpreter {
 /// Describes a message that a node sends to itself, or to a node that does not exist.
 pub(super) fn misdirected(node: NodeId, message: &dyn Debug, to: NodeId, nodes: usize) -> String {
     if to == node {
-        return format!("{node} sends {message:?} to itself");
+        return format!(
+            "{node} sends {message:?} to itself, but no host delivers such a message; handle it in the same step \
+             instead, and send only to the other nodes"
+        );
     }
     let all = NodeSet::first(nodes as u8);
     format!("{node} sends {message:?} to {to}, which does not exist: the nodes are {all:?}")

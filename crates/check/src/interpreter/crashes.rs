@@ -24,20 +24,38 @@ impl Interpreter {
         })
     }
 
+    /// Whether the declaration lets this machine crash and restart.
+    pub(super) fn can_restart(&self, cell: &AnyCell) -> bool {
+        self.settings.faults.crashes > 0
+            && self.machines.can_crash(cell)
+            && (self.options.crashes_without_disk() || self.machines.has_disk(cell))
+    }
+
     fn find_points(&self, deed: &Deed) -> CrashPoints {
         let cells = &self.values.cells;
-        let can_crash = |cell| {
-            let cell = cells.get(cell);
-            self.machines.can_crash(cell) && (self.options.states_crashes || self.machines.has_disk(cell))
-        };
-        let is_start = !cells.life(deed.before).is_running();
-        let is_beyond = |cell| matches!(cells.life(cell), Life::Beyond(_));
-        if is_beyond(deed.before)
-            || is_beyond(deed.after)
-            || !can_crash(if is_start { deed.after } else { deed.before })
-        {
+        let life = cells.life(deed.before);
+        let node = cells.get(deed.before).node;
+        let is_beyond = [life, cells.life(deed.after)].iter().any(|life| matches!(life, Life::Beyond(_)));
+        let machine = cells.get(if life.is_running() { deed.before } else { deed.after });
+
+        let can_restart = !is_beyond && self.can_restart(machine);
+        // Any node that may be down can stop when faults end, even if it has exceeded a bound.
+        let is_between_steps = deed.stimulus.is_none() && life.is_running();
+        let can_stop = !is_beyond && self.settings.stops.nodes().contains(node)
+            || is_between_steps && self.settings.down.nodes().contains(node);
+        if life.is_stopped() || !can_restart && !can_stop {
             return CrashPoints::default();
         }
+
+        let mut points = self.distinct_points(deed, can_restart);
+        points.can_restart = can_restart;
+        points.can_stop = can_stop;
+        points
+    }
+
+    fn distinct_points(&self, deed: &Deed, can_restart: bool) -> CrashPoints {
+        let cells = &self.values.cells;
+        let is_start = !cells.life(deed.before).is_running();
         let unsynced = match self.machines.parts(cells.get(deed.before)).unsynced() {
             0 => 0,
             _ => self
@@ -50,10 +68,13 @@ impl Interpreter {
         }
         let ops = self.machines.kinds(deed.performed.all());
         // If the network counts losses, a message that was not sent differs from one that was.
-        let has_covers = self.settings.network == Network::Monotone && can_crash(deed.after);
+        let has_covers = self.settings.network == Network::Monotone
+            && (!can_restart || self.can_restart(cells.get(deed.after)));
         // Even a crash without a trace closes sockets, or puts off the start. Before any other step, it is a crash between two steps.
         let crashes_first = cells.life(deed.before) == Life::Unstarted
-            && (self.settings.link_capacity.is_some() || self.needs_outage(deed));
+            && (self.settings.link_capacity.is_some()
+                || !self.settings.stops.is_empty()
+                || self.needs_outage(deed));
         let mut points = CrashPoints::within(&ops, unsynced, is_start, has_covers);
         if crashes_first && ops.iter().any(|op| op.leaves_trace()) {
             points.required.push(CrashPoint { performed: 0, kept: 0 });
@@ -147,7 +168,7 @@ impl Interpreter {
             OpKind::Output => settings.has_history && !can_wait,
             OpKind::Send(_) => {
                 settings.link_capacity.is_some()
-                    || settings.keeps_messages() && self.may_be_down(cell.node)
+                    || settings.keeps_messages() && settings.down.nodes().contains(cell.node)
                     || settings.network == Network::InFlight && !can_wait
             }
             OpKind::Write | OpKind::Sync | OpKind::Timer => false,
@@ -161,11 +182,16 @@ impl Interpreter {
         let (cell, performed) = self.perform_until(deed, point);
         let node = cell.node;
         let mut breach = self.machines.misdirected(node, performed.all());
+        let without_restart = |life| {
+            let stopped = self.machines.stopped(self.values.cells.get(deed.after), Some(&cell));
+            (self.values.cells.intern(stopped, life), OpList::default())
+        };
         let (after, restart) = match restart {
-            Restart::Interrupted | Restart::AfterOutage => {
-                let life = if restart == Restart::Interrupted { Life::Down } else { Life::Offline };
-                let stopped = self.machines.stopped(self.values.cells.get(deed.after), Some(&cell));
-                (self.values.cells.intern(stopped, life), OpList::default())
+            Restart::Interrupted => without_restart(Life::Down),
+            Restart::AfterOutage => without_restart(Life::Offline),
+            Restart::Never => {
+                let is_between_steps = deed.stimulus.is_none() && self.life(deed.before).is_running();
+                without_restart(Life::Stopped { within_step: !is_between_steps })
             }
             Restart::AtOnce => {
                 let (cell, ops) = self.repeated(&|| self.machines.restart(&cell))?;

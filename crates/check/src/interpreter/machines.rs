@@ -115,10 +115,11 @@ pub(crate) trait Machines: Send + Sync {
         network: &Messages,
     ) -> bool;
 
+    /// Whether an invariant of `always` is true without the nodes that have stopped.
+    fn holds_of_running(&self, interpreter: &Interpreter, property: usize, nodes: &Nodes) -> bool;
+
     /// Asks a question about the machines that run.
     fn ask(&self, interpreter: &Interpreter, cells: &[u32], up: NodeSet, question: Question) -> bool;
-    /// See [`Liveness::may_be_down`](crate::Liveness::may_be_down).
-    fn may_be_down(&self, node: NodeId) -> bool;
     /// See [`Liveness::expires`](crate::Liveness::expires).
     fn expires(&self, timer: &AnyStimulus, is_first: bool) -> u8;
     /// See [`Liveness::within`](crate::Liveness::within).

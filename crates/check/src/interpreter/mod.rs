@@ -31,7 +31,7 @@ use crate::base::signature::Signature;
 use crate::declare::erased::{AnyCell, AnyStimulus, EventKind, Ops, Renamer};
 use crate::declare::linearizable::Monitor;
 use crate::declare::options::Options;
-use crate::declare::property::PropertyKind;
+use crate::declare::property::{PropertyKind, Stopped};
 use crate::declare::values::{Observers, Values};
 use crate::faults::crash_point::CrashPoints;
 use crate::faults::network::MAX_NODES;
@@ -127,6 +127,14 @@ impl Interpreter {
 
     fn nodes(&self) -> NodeSet {
         NodeSet::first(self.settings.nodes as u8)
+    }
+
+    fn stopped(&self, nodes: &Nodes) -> Stopped {
+        let mut stopped = Stopped::default();
+        for node in self.settings.down.nodes().intersection(self.nodes()) {
+            stopped.set(node, self.life(nodes.cells[node.index()]));
+        }
+        stopped
     }
 
     fn empty_observers(&self) -> Observers {
@@ -237,7 +245,7 @@ impl Behaviour for Interpreter {
     }
 
     fn offers(&self, cell: u32) -> Offers {
-        if self.life(cell) == Life::Offline {
+        if matches!(self.life(cell), Life::Offline | Life::Stopped { .. }) {
             return Offers::default();
         }
         let from =
@@ -325,6 +333,9 @@ impl Behaviour for Interpreter {
     }
 
     fn is_dead(&self, message: u32, cell: u32) -> bool {
+        if self.life(cell).is_stopped() {
+            return true;
+        }
         // A message of a foreign node is dead only for the digest.
         !self.ignores_digests
             && self.life(cell) == Life::Up
@@ -336,7 +347,7 @@ impl Behaviour for Interpreter {
     }
 
     fn why_false(&self, property: usize, nodes: &Nodes) -> Option<String> {
-        self.explain(property, nodes).map(str::to_owned)
+        self.explain(property, nodes).map(str::to_owned).or_else(|| self.blame_stopped(property, nodes))
     }
 
     fn triviality(&self, property: usize, nodes: &Nodes) -> Option<&'static str> {
@@ -382,10 +393,6 @@ impl Behaviour for Interpreter {
         [true, false].map(|is_first| self.machines.expires(self.values.stimuli.get(timer), is_first))
     }
 
-    fn may_be_down(&self, node: NodeId) -> bool {
-        self.options.may_stay_down.contains(node) || self.machines.may_be_down(node)
-    }
-
     fn may_be_first(&self, cells: &[u32], up: NodeSet, node: NodeId) -> bool {
         self.has_liveness && self.machines.ask(self, cells, up, Question::MayBeFirst(node))
     }
@@ -411,7 +418,7 @@ impl Behaviour for Interpreter {
     fn describe(&self, cell: u32) -> String {
         match self.life(cell) {
             Life::Unstarted => trace::NOT_STARTED.into(),
-            Life::Down | Life::Offline => trace::DOWN.into(),
+            Life::Down | Life::Offline | Life::Stopped { .. } => trace::DOWN.into(),
             Life::Up | Life::Beyond(_) => self.describe_machine(self.values.cells.get(cell)),
         }
     }

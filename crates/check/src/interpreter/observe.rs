@@ -10,7 +10,7 @@ use althing::node::NodeId;
 
 use crate::base::erased::Erased;
 use crate::base::panics::catch;
-use crate::declare::erased::{AnyCell, AnyDisk, AnyStep, Ops};
+use crate::declare::erased::{AnyDisk, AnyStep, Ops};
 use crate::declare::linearizable::Monitor;
 use crate::declare::values::{Crash, Deed, Observers};
 use crate::interpreter::Interpreter;
@@ -52,8 +52,9 @@ impl Interpreter {
     /// Shows a deed, and the restart if the node crashed.
     pub(super) fn show(&self, deed: &Deed, see: &mut dyn FnMut(Shown, &AnyStep<'_>)) {
         let shown = self.shown_as(deed);
-        // A node in an outage handles no event.
-        if self.values.cells.life(deed.before) == Life::Offline && deed.stimulus.is_some() {
+        // A node that is down handles no event.
+        let life = self.values.cells.life(deed.before);
+        if life.is_stopped() || life == Life::Offline && deed.stimulus.is_some() {
             return;
         }
         if shown != Shown::Survival || !deed.performed.is_empty() {
@@ -75,7 +76,7 @@ impl Interpreter {
         match self.values.cells.life(deed.before) {
             Life::Unstarted => Shown::FirstStart,
             Life::Up | Life::Beyond(_) if deed.stimulus.is_none() => Shown::Survival,
-            Life::Up | Life::Beyond(_) | Life::Down | Life::Offline => Shown::Step,
+            Life::Up | Life::Beyond(_) | Life::Down | Life::Offline | Life::Stopped { .. } => Shown::Step,
         }
     }
 
@@ -135,8 +136,10 @@ impl Interpreter {
 
     pub(super) fn show_to(&self, deed: &Deed, observers: &mut Observers) {
         self.show(deed, &mut |shown, step| self.observe_step(shown, step, observers));
-        if deed.crashed.is_some() && self.values.cells.life(deed.after) == Life::Offline {
-            self.observe_outage(self.values.cells.get(deed.after), &mut observers.history);
+        if deed.crashed.is_some()
+            && matches!(self.values.cells.life(deed.after), Life::Offline | Life::Stopped { .. })
+        {
+            self.observe_outage(deed.after, &mut observers.history);
         }
     }
 
@@ -160,11 +163,16 @@ impl Interpreter {
         }
     }
 
-    /// Shows the beginning of an [outage](crate::space::outages), as a restart that crashes before its first effect.
-    fn observe_outage(&self, cell: &AnyCell, history: &mut Erased) {
-        let (after, _) = self.machines.boot(cell);
-        self.machines
-            .observe(history, &AnyStep { crashed: true, ..AnyStep::restart(cell, Ops::default(), &after) });
+    /// Shows the beginning of an [outage](crate::space::outages), or a stop, as a restart that crashes before its first effect.
+    fn observe_outage(&self, cell: u32, history: &mut Erased) {
+        let is_stop = self.values.cells.life(cell).is_stopped();
+        let cell = self.values.cells.get(cell);
+
+        // If a node never restarts, its history need not expect a machine that has forgotten everything.
+        let keeps_machine = is_stop && !self.can_restart(cell);
+        let restarted = (!keeps_machine).then(|| self.machines.boot(cell).0);
+        let restart = AnyStep::restart(cell, Ops::default(), restarted.as_ref().unwrap_or(cell));
+        self.machines.observe(history, &AnyStep { crashed: true, ..restart });
     }
 
     pub(super) fn observe_step(

@@ -116,6 +116,18 @@ impl Interpreter {
         })
     }
 
+    /// Says so if an invariant is false only because it includes a node that has stopped. The user may not have meant that.
+    pub(super) fn blame_stopped(&self, property: usize, nodes: &Nodes) -> Option<String> {
+        let stopped = self.stopped(nodes).all;
+        if stopped.is_empty() || catch(|| self.machines.holds_of_running(self, property, nodes)) != Ok(true) {
+            return None;
+        }
+        Some(format!(
+            "the invariant is true of the running nodes, and false only with the last state of {stopped:?}\n\
+             if it need not hold for a node that has stopped, use view.running() instead of view.machines()"
+        ))
+    }
+
     /// See [`Behaviour::triviality`](crate::space::behaviour::Behaviour::triviality).
     pub(super) fn find_triviality(&self, property: usize, nodes: &Nodes) -> Option<&'static str> {
         match self.kind(property) {

@@ -14,6 +14,7 @@ use crate::interpreter::observe::Shown;
 use crate::space::behaviour::{Causes, Crashes, Life, Outcome};
 use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::copies::repeats;
+use crate::space::gaps;
 use crate::space::messages::numbers;
 
 /// A step whose operations have not been performed yet.
@@ -42,6 +43,9 @@ pub(super) struct Performed {
 impl Interpreter {
     pub(super) fn compute_step(&self, before: u32, stimulus: Option<u32>) -> Outcome {
         let made = match stimulus {
+            _ if self.values.cells.life(before).is_stopped() => {
+                return self.store(Deed::empty(before, stimulus), &[], Causes::default(), 0);
+            }
             // The default network keeps the message for later, and the others don't deliver it.
             Some(_) if self.values.cells.life(before) == Life::Offline => {
                 return self.store(Deed::empty(before, stimulus), &[], Causes::default(), 0);
@@ -100,6 +104,10 @@ impl Interpreter {
 
     /// The number of a node that has just performed these operations.
     pub(super) fn intern_running(&self, cell: AnyCell, ops: Ops<'_>) -> u32 {
+        if self.settings.needs_acknowledges && self.machines.parts(&cell).unsynced() > 0 {
+            self.note(gaps::unacknowledged_writes());
+        }
+
         let life = self.machines.life_after(&cell, ops);
         self.values.cells.intern(cell, life)
     }

@@ -69,7 +69,11 @@ impl<M: Machine, H: History<M>> World<M, H> {
     pub fn view<'a>(&'a self, state: &'a State) -> Scene<'a, M, H> {
         let nodes = self.space.tables.nodes.get(state.nodes);
         let values = &self.interpreter.values;
-        Scene::new(View::new(values, *nodes), values, InTransit::Set(&state.network))
+        Scene::new(
+            View::new(values, *nodes, self.interpreter.stopped(nodes)),
+            values,
+            InTransit::Set(&state.network),
+        )
     }
 
     /// Builds a state from its parts. Its faults and budgets are those of the initial state.

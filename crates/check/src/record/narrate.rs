@@ -26,7 +26,7 @@ pub(crate) fn caption(space: &Space, state: &State, action: Action) -> Option<St
         (Action::StepThenCrash(..), Fate::Duplicated) => "crash, and a copy stays in flight",
         (Action::StepThenCrash(..), Fate::Resent) => "crash, and the message will be resent too",
         (Action::Restart(..) | Action::StepThenCrash(..), _)
-            if matches!(after, Life::Down | Life::Offline) =>
+            if matches!(after, Life::Down | Life::Offline | Life::Stopped { .. }) =>
         {
             "crash"
         }
@@ -41,6 +41,7 @@ pub(crate) fn caption(space: &Space, state: &State, action: Action) -> Option<St
     Some(match after {
         Life::Down => format!("{caption}; the restart is the next step"),
         Life::Offline => format!("{caption}; an outage begins"),
+        Life::Stopped { .. } => format!("{caption}; it stays down for good"),
         Life::Unstarted | Life::Up | Life::Beyond(_) => caption.into(),
     })
 }
@@ -66,7 +67,7 @@ pub(super) fn remarks(space: &Space, state: &State, action: Action, told: &mut B
         text += &format!("{NOTE}the crash prevents: {}", describe_effects(&prevented, false));
     }
     let history = space.history(state);
-    if space.behaviour.life(outcome.after) == Life::Offline
+    if matches!(space.behaviour.life(outcome.after), Life::Offline | Life::Stopped { .. })
         && space.observed(history, outcome.deed) != history
     {
         text += &format!("{NOTE}the history is shown a restart that has crashed without effects");

@@ -127,8 +127,6 @@ pub(crate) trait Behaviour: Send + Sync {
     fn window(&self, timer: u32) -> Option<Window>;
     /// How many ticks [`Liveness::expires`](crate::Liveness::expires) gives a timer if its node is first, and if it is not.
     fn expires(&self, timer: u32) -> [u8; 2];
-    /// Whether a node may be down for good, once faults have ended.
-    fn may_be_down(&self, node: NodeId) -> bool;
     /// Whether a node may be the first whose timers expire, once faults have ended.
     fn may_be_first(&self, cells: &[u32], up: NodeSet, node: NodeId) -> bool;
     /// Whether the nodes have reached a goal.
@@ -177,6 +175,11 @@ pub(crate) enum Life {
     Down,
     /// It is in an [outage](super::outages). Its machine is the one that was lost.
     Offline,
+    /// It has [stopped](super::stops) for good. Its machine is the one that was lost.
+    Stopped {
+        /// Whether that has interrupted a step or a start, so that the machine is ahead of its effects.
+        within_step: bool,
+    },
     /// Its last step has exceeded the bound with this index, which ends the run.
     Beyond(u32),
 }
@@ -184,6 +187,10 @@ pub(crate) enum Life {
 impl Life {
     pub(crate) fn is_running(self) -> bool {
         matches!(self, Self::Up | Self::Beyond(_))
+    }
+
+    pub(crate) fn is_stopped(self) -> bool {
+        matches!(self, Self::Stopped { .. })
     }
 }
 
@@ -194,13 +201,15 @@ pub(crate) enum Restart {
     AtOnce,
     /// In the next action, which another crash interrupts.
     Interrupted,
-    /// In any later action, or never.
+    /// In any later action.
     AfterOutage,
+    /// The node [stops](super::stops).
+    Never,
 }
 
 impl Restart {
     /// In the order in which actions number their crashes.
-    pub(crate) const ALL: [Self; 3] = [Self::AtOnce, Self::Interrupted, Self::AfterOutage];
+    pub(crate) const ALL: [Self; 4] = [Self::AtOnce, Self::Interrupted, Self::AfterOutage, Self::Never];
 }
 
 /// What a step of a node does. The rest of the cluster does not matter to it.
@@ -239,11 +248,16 @@ pub(crate) struct Outcome {
 /// again for each other kind of [`Restart`].
 #[derive(Default)]
 pub(crate) struct Crashes {
+    /// Those at the required points, with a restart at once. Empty if the node cannot restart.
     pub(crate) required: Box<[Outcome]>,
     /// The others, which are computed only if a run takes them.
     pub(crate) further: Box<[OnceLock<Box<Outcome>>]>,
     /// The number of required and optional points.
     pub(crate) points: usize,
+    pub(crate) required_points: usize,
+    /// See [`CrashPoints`].
+    pub(crate) can_restart: bool,
+    pub(crate) can_stop: bool,
 }
 
 impl Crashes {

@@ -48,8 +48,10 @@ pub enum CaveatKind {
     SkippedOutages,
     /// **Fails.** `dead` has dropped a message that a node or the history would notice.
     WrongDead,
-    /// **Fails.** The history reacts to steps that the search skips.
-    SkippedSteps,
+    /// **Fails.** A node has made a write behind, but the cluster has not called `acknowledges`.
+    UnacknowledgedWrites,
+    /// **Fails.** The cluster declares crashes, but `can_crash` has allowed none.
+    NoCrash,
 
     /// The liveness goals were not checked. If a model acknowledges this, `verify` leaves them to `verify_liveness`.
     GoalsUnchecked,

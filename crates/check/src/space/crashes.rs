@@ -2,7 +2,7 @@
 //!
 //! A node usually restarts in the same action in which it crashes. If a second crash is to interrupt that restart, the
 //! node stays [down](super::behaviour::Life::Down), and the next action is that interrupted restart.
-//! `outages.rs` has the restarts that come later.
+//! `outages.rs` has the restarts that come later, and `stops.rs` the crashes without a restart.
 
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
@@ -52,7 +52,7 @@ impl Space {
 
     /// Adds the crashes of a node between two steps or, if it is not running, within its start.
     pub(crate) fn restarts(&self, state: &State, node: NodeId, actions: &mut Vec<Action>) {
-        if self.can_pay_for_crash(state, node) {
+        if self.can_pay_for_crash(state, node) || self.can_stop(state, node) {
             let step = self.uninterrupted(self.cell(state, node), None);
             self.each_crash(state, step, &mut |number| {
                 actions.push(Action::Restart(node.get() as u8, number))
@@ -62,44 +62,78 @@ impl Space {
 
     /// Calls `add` with the number of each crash in this step that the faults and budgets allow.
     pub(super) fn each_crash(&self, state: &State, step: &Outcome, add: &mut dyn FnMut(u8)) {
-        if !self.can_pay_for_crash(state, step.node) || self.crashes(step).points == 0 {
+        let can_restart = self.can_restart_in(state, step);
+        let can_stop = self.can_stop_in(state, step);
+        if !can_restart && !can_stop {
             return;
         }
-        let history = self.history(state);
-        let mut paid = state.but_network();
-        let can_repeat =
-            self.pay_for_crash(step.node, &mut paid).is_some() && self.can_pay_for_crash(&paid, step.node);
-        for point in self.points(history, step) {
-            add(point);
-            if let Some(at_once) = self.crash(step, point).filter(|crash| crash.needs_outage)
-                && let Some(number) = self.crash_number(step, point, Restart::AfterOutage)
-                && self
-                    .crash(step, number)
-                    .is_some_and(|outage| self.can_observe_outage(history, at_once, outage))
-            {
-                add(number);
+
+        for point in self.points(self.history(state), step) {
+            if can_restart {
+                self.each_restart(state, step, point, add);
             }
-            if can_repeat
-                && self.crash(step, point).is_some_and(|crash| crash.has_long_restart)
-                && let Some(number) = self.crash_number(step, point, Restart::Interrupted)
-                && let Some(down) = self.crash(step, number)
-                && self
-                    .points(self.observed(history, down.deed), self.uninterrupted(down.after, None))
-                    .next()
-                    .is_some()
-            {
+            if can_stop && let Some(number) = self.crash_number(step, point, Restart::Never) {
                 add(number);
             }
         }
     }
 
+    /// Calls `add` with the number of each crash at this point that a restart follows.
+    fn each_restart(&self, state: &State, step: &Outcome, point: u8, add: &mut dyn FnMut(u8)) {
+        add(point);
+        let Some(at_once) = self.crash(step, point) else { return };
+        let history = self.history(state);
+
+        if at_once.needs_outage
+            && let Some(number) = self.crash_number(step, point, Restart::AfterOutage)
+            && self
+                .crash(step, number)
+                .is_some_and(|outage| self.can_observe_outage(history, at_once, outage))
+        {
+            add(number);
+        }
+
+        // A node that waits for an interrupted restart can do nothing else, so that second crash must be possible.
+        let mut paid = state.but_network();
+        if at_once.has_long_restart
+            && self.pay_for_crash(step.node, &mut paid).is_some()
+            && (self.can_pay_for_crash(&paid, step.node) || self.can_stop(&paid, step.node))
+            && let Some(number) = self.crash_number(step, point, Restart::Interrupted)
+            && let Some(down) = self.crash(step, number)
+            && self.can_interrupt(
+                &paid,
+                self.observed(history, down.deed),
+                self.uninterrupted(down.after, None),
+            )
+        {
+            add(number);
+        }
+    }
+
+    /// Whether any crash is possible in this step, after this history.
+    fn can_interrupt(&self, state: &State, history: u32, step: &Outcome) -> bool {
+        (self.can_restart_in(state, step) || self.can_stop_in(state, step))
+            && self.points(history, step).next().is_some()
+    }
+
+    fn can_restart_in(&self, state: &State, step: &Outcome) -> bool {
+        self.can_pay_for_crash(state, step.node) && self.crashes(step).can_restart
+    }
+
+    fn can_stop_in(&self, state: &State, step: &Outcome) -> bool {
+        // A node beyond a bound stops only when faults end, or the run would go on.
+        self.can_stop(state, step.node)
+            && self.crashes(step).can_stop
+            && self.exceeded_bound(step.before).is_none()
+    }
+
     /// The required points of a step, and the optional ones that make a difference with this history.
     pub(crate) fn points(&self, history: u32, step: &Outcome) -> impl Iterator<Item = u8> + use<> {
-        let Crashes { required, points, .. } = self.crashes(step);
-        let observable = (*points > required.len()).then(|| self.observable(history, step.deed)).flatten();
+        let Crashes { required_points, points, .. } = *self.crashes(step);
+        let observable = (points > required_points).then(|| self.observable(history, step.deed)).flatten();
         let words = observable.into_iter().flatten().enumerate();
         (0..=u8::MAX)
-            .take(required.len())
+            .take(required_points)
             .chain(words.flat_map(|(word, bits)| numbers(word, bits)).map(|it| it as u8))
     }
 
@@ -125,7 +159,7 @@ impl Space {
         (has_any != 0).then(|| self.tables.observable.answer((history, deed), || asked.unwrap_or_else(ask)))
     }
 
-    fn crash_number(&self, step: &Outcome, point: u8, restart: Restart) -> Option<u8> {
+    pub(super) fn crash_number(&self, step: &Outcome, point: u8, restart: Restart) -> Option<u8> {
         self.further_number(restart as usize * self.crashes(step).points + usize::from(point))
     }
 
@@ -154,13 +188,18 @@ impl Space {
                 self.tables.has_unnamed_crash.store(true, Ordering::Relaxed);
             }
             let points = all.required.len() + all.optional.len();
-            let further = Restart::ALL.len() * points - all.required.len();
+            // A restart that cannot happen must not run, or the checks of all outcomes would judge it.
+            let required = if all.can_restart { all.required.len() } else { 0 };
+            let kinds = if all.can_stop { Restart::ALL.len() } else { Restart::Never as usize };
             Crashes {
-                required: (0..all.required.len())
+                required: (0..required)
                     .map(|point| self.compute_crash(step, point, Restart::AtOnce))
                     .collect(),
-                further: (0..further).map(|_| OnceLock::new()).collect(),
+                further: (required..kinds * points).map(|_| OnceLock::new()).collect(),
                 points,
+                required_points: all.required.len(),
+                can_restart: all.can_restart,
+                can_stop: all.can_stop,
             }
         };
         step.crashes.get_or_init(|| {
@@ -170,7 +209,7 @@ impl Space {
 
     /// The crash with this number in a step.
     pub(crate) fn crash<'a>(&self, step: &'a Outcome, number: u8) -> Option<&'a Outcome> {
-        let Crashes { required, further, points } = self.crashes(step);
+        let Crashes { required, further, points, .. } = self.crashes(step);
         let index = usize::from(number);
         let question = Question::Crash { cell: step.before, stimulus: step.stimulus, number };
         let compute = || Box::new(self.compute_crash(step, index % points, Restart::ALL[index / points]));
@@ -181,8 +220,10 @@ impl Space {
     }
 
     fn compute_crash(&self, step: &Outcome, point: usize, restart: Restart) -> Outcome {
-        if restart == Restart::AfterOutage {
-            self.tables.has_outage.store(true, Ordering::Relaxed);
+        match restart {
+            Restart::AfterOutage => self.tables.has_outage.store(true, Ordering::Relaxed),
+            Restart::Never => self.tables.has_stop.store(true, Ordering::Relaxed),
+            Restart::AtOnce | Restart::Interrupted => {}
         }
         let outcome = self.behaviour.crash(step.deed, point, restart).asked(self.asked);
         self.tables.cover(&outcome);
@@ -191,7 +232,7 @@ impl Space {
 
     /// Whether [`Cluster::can_crash`](crate::Cluster::can_crash) keeps this running cell from crashing.
     pub(crate) fn is_spared(&self, cell: u32) -> bool {
-        self.settings.spares_nodes && self.crashes(self.uninterrupted(cell, None)).points == 0
+        self.settings.spares_nodes && !self.crashes(self.uninterrupted(cell, None)).can_restart
     }
 
     /// Whether the faults and budgets still allow this node to crash.

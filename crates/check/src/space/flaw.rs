@@ -5,7 +5,7 @@
 use crate::space::state::Action;
 
 /// The name in a report if a symmetric cluster does not treat all nodes alike.
-const SYMMETRY: &str = "Symmetry";
+pub(crate) const SYMMETRY: &str = "Symmetry";
 
 /// The name in a report if the cluster is declared wrongly.
 pub(crate) const DECLARATION: &str = "Declaration";

@@ -25,12 +25,16 @@ pub(crate) fn unflushed_storage() -> Caveat {
     )
 }
 
-pub(crate) fn skipped_steps() -> Caveat {
+pub(crate) fn unacknowledged_writes() -> Caveat {
     Caveat::new(
-        CaveatKind::SkippedSteps,
-        "the history depends on notes or on ignored events, but it does not see steps that change nothing and emit \
-         nothing else; let such a step emit an output that is no note, or use Network::InFlight",
+        CaveatKind::UnacknowledgedWrites,
+        "a node has called record_behind(), but is never told that its write is durable; declare that input with \
+         acknowledges(), or call acknowledges(|_| None) if your host reports no such write",
     )
+}
+
+pub(crate) fn dead_for_history(step: &str) -> Caveat {
+    wrong_dead(&format!("the history would notice this step\n{step}"))
 }
 
 pub(crate) fn wrong_dead(example: &str) -> Caveat {
@@ -45,13 +49,14 @@ const OUTAGES: &str = "some nodes restarted at once, so no property was checked 
     sees an outage begin as a restart that has crashed without effects, and this one counts that as a second restart; let \
     it ignore a restart with Step::crashed and nothing in Step::performed";
 
-const GAPS: [CaveatKind; 6] = [
+const GAPS: [CaveatKind; 7] = [
     CaveatKind::UninterruptedBroadcasts,
     CaveatKind::UnflushedStorage,
     CaveatKind::TooManyCrashPoints,
     CaveatKind::SkippedOutages,
     CaveatKind::WrongDead,
-    CaveatKind::SkippedSteps,
+    CaveatKind::UnacknowledgedWrites,
+    CaveatKind::NoCrash,
 ];
 
 /// Removes the first gap that is not acknowledged from the caveats, and returns it as a flaw.
@@ -62,8 +67,10 @@ pub(crate) fn refuse(space: &Space, caveats: &mut Vec<Caveat>) -> Result<(), Fla
     };
 
     let gap = caveats.remove(position);
-    let way_out =
-        format!("if this is intended, acknowledge it with Model::omits(CaveatKind::{:?}, ..)", gap.kind());
+    let way_out = format!(
+        "if this is intended, wrap the cluster in a Model, and call omits(CaveatKind::{:?}, ..)",
+        gap.kind()
+    );
     Err(Flaw::of_declaration(gap.to_string()).with(&way_out))
 }
 

@@ -43,7 +43,7 @@ impl Space {
 
     /// Adds the faults that only ordered links have.
     pub(super) fn enabled_link_faults(&self, state: &State, actions: &mut Vec<Action>) {
-        if self.settings.faults.crashes > 0 || self.settings.faults.duplicates > 0 {
+        if self.settings.has_crashes() || self.settings.faults.duplicates > 0 {
             let passes = |message| self.passes(state, message);
             self.link_faults(&self.marked_flight(&state.network), state.left, &passes, actions);
         }

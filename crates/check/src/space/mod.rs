@@ -29,6 +29,7 @@ mod runs;
 mod saturation;
 pub(crate) mod settings;
 pub(crate) mod state;
+pub(crate) mod stops;
 mod symmetry;
 pub(crate) mod tables;
 mod transition;

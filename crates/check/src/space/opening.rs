@@ -12,7 +12,7 @@ use crate::faults::crash_point::FIRST_START;
 use crate::faults::network::{Faults, Network};
 use crate::space::Space;
 use crate::space::behaviour::{Life, Outcome};
-use crate::space::state::{Action, Nodes, State};
+use crate::space::state::{Action, State};
 use crate::space::transition::Effect;
 
 /// Leads from the initial state to the beginning of the opening.
@@ -28,7 +28,7 @@ pub(crate) struct Opening {
 impl Space {
     /// The opening, given the state before the first inputs. `None` if no crash can make a difference in it.
     pub(super) fn find_opening(&self, mut state: State, inputs: &[u32]) -> Option<Opening> {
-        if self.settings.faults.crashes == 0 {
+        if !self.settings.has_crashes() {
             return None;
         }
         let mut nodes = *self.tables.nodes.get(state.nodes);
@@ -81,7 +81,10 @@ impl Space {
         let left = self.opening_left(state) as usize;
         let (node, input) = steps[steps.len() - left];
         // Without a crash, the last step would only lead back to the initial state.
-        let is_new = left > 1 || state.left != self.settings.faults || state.left.crashes == Faults::ENDLESS;
+        let is_new = left > 1
+            || state.left != self.settings.faults
+            || state.left.crashes == Faults::ENDLESS
+            || !self.stopped(self.cells(state)).is_empty();
         if is_new && !self.is_offline(state, node) {
             actions.push(input.map_or(Action::Restart(node.get() as u8, FIRST_START), Action::Step));
         }
@@ -106,12 +109,19 @@ impl Space {
 
     /// Counts an outcome within the opening, unless it is only a crash or a restart.
     pub(super) fn advance_opening(&self, outcome: &Outcome, after: &mut State) {
-        if outcome.stimulus.is_some() || self.behaviour.life(outcome.before) == Life::Unstarted {
-            let nodes = *self.tables.nodes.get(after.nodes);
-            // A start that panics leaves no node to go on with.
-            if self.behaviour.life(outcome.after) != Life::Unstarted {
-                after.nodes = self.tables.nodes.intern(Nodes { opening: nodes.opening - 1, ..nodes });
-            }
+        let mut nodes = *self.tables.nodes.get(after.nodes);
+        let is_unstarted = |cell| self.behaviour.life(cell) == Life::Unstarted;
+        // A start that panics leaves no node to go on with.
+        if (outcome.stimulus.is_some() || is_unstarted(outcome.before)) && !is_unstarted(outcome.after) {
+            nodes.opening -= 1;
         }
+
+        // A node that has stopped never gets its first inputs, and the others must not wait for that.
+        let stopped = self.stopped(&nodes.cells);
+        let steps = self.opening().map_or_default(|opening| &opening.steps[..]);
+        let left = &steps[steps.len() - nodes.opening as usize..];
+        nodes.opening -= left.iter().take_while(|(node, _)| stopped.contains(*node)).count() as u32;
+
+        after.nodes = self.tables.nodes.intern(nodes);
     }
 }

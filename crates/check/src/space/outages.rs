@@ -1,4 +1,4 @@
-//! Outages: a crashed node is down for any time, or for good, before it restarts.
+//! Outages: a crashed node is down for any time before it restarts.
 //!
 //! Most outages need no states. A node that restarts at once and is then slow can do all that a later restart can. So the
 //! checker explores an outage only in these cases:
@@ -38,9 +38,11 @@ impl Space {
         self.nodes().iter().filter(|node| self.behaviour.life(cells[node.index()]) == Life::Offline).collect()
     }
 
+    /// Whether a node is in an outage, or has stopped.
     #[inline]
     pub(crate) fn is_offline(&self, state: &State, node: NodeId) -> bool {
-        self.has_met_outage() && self.behaviour.life(self.cell(state, node)) == Life::Offline
+        (self.has_met_outage() || self.has_met_stop())
+            && matches!(self.behaviour.life(self.cell(state, node)), Life::Offline | Life::Stopped { .. })
     }
 
     /// Whether the properties of states apply to these nodes.

@@ -31,14 +31,15 @@ impl Space {
 
     pub(crate) fn phase_of(&self, nodes: &Nodes) -> Phase {
         let mut phase = if nodes.opening > 0 { Phase::Opening } else { Phase::Running };
-        if self.settings.faults.crashes < 2 && self.settings.bounds.is_empty() {
+        let can_interrupt_restart = self.settings.faults.crashes > u8::from(self.settings.stops.is_empty());
+        if !can_interrupt_restart && self.settings.bounds.is_empty() {
             return phase;
         }
         for (node, cell) in self.nodes().iter().zip(nodes.cells) {
             match self.behaviour.life(cell) {
                 Life::Down => return Phase::Down(node),
                 Life::Beyond(_) if nodes.opening == 0 => phase = Phase::Beyond,
-                Life::Beyond(_) | Life::Unstarted | Life::Offline | Life::Up => {}
+                Life::Beyond(_) | Life::Unstarted | Life::Offline | Life::Stopped { .. } | Life::Up => {}
             }
         }
         phase

@@ -7,6 +7,7 @@ use althing::node::NodeId;
 
 use crate::base::claim::{Claim, How};
 use crate::faults::budget::Budgets;
+use crate::faults::down::DownSets;
 use crate::faults::network::{Faults, Network};
 use crate::space::caveat::{Caveat, CaveatKind};
 use crate::space::digests::Digests;
@@ -20,6 +21,10 @@ pub(crate) struct Settings {
     pub(crate) faults: Faults,
     /// How many copies of one message can be in flight. Always 1 with [`Network::Monotone`].
     pub(crate) copies: u8,
+    /// The same once faults have ended.
+    pub(crate) fair_copies: u8,
+    /// Whether the user has stated no limit on copies. Searches then [choose their own](crate::verify::copies).
+    pub(crate) raises_copies: bool,
     /// How many messages a link holds. `None` unless links are ordered.
     pub(crate) link_capacity: Option<u8>,
     /// Whether nodes are told of broken connections. [`Faults::losses`] then counts the breaks.
@@ -37,6 +42,10 @@ pub(crate) struct Settings {
     pub(crate) has_choices: bool,
     /// Whether a history or a specification observes the steps.
     pub(crate) has_history: bool,
+    /// Whether the user's history can store something.
+    pub(crate) remembers: bool,
+    /// Whether a write behind is a mistake of the declaration, because that does not say who acknowledges it.
+    pub(crate) needs_acknowledges: bool,
     /// Bit `i`: property `i` speaks only of a cluster at rest.
     pub(crate) of_rest: u64,
     /// How many inputs the application may give.
@@ -79,8 +88,10 @@ pub(crate) struct Settings {
     pub(crate) claims: Vec<Claim>,
     /// What must be reached once faults have ended.
     pub(crate) goals: Vec<(&'static str, How)>,
-    /// How many nodes may be down together from then on, among those that may be down at all.
-    pub(crate) max_down: u8,
+    /// The nodes that may be down from then on.
+    pub(crate) down: DownSets,
+    /// Those of them that can [stop](super::stops) at any earlier moment too.
+    pub(crate) stops: DownSets,
     /// See [`Cluster::fair_steps`](crate::Cluster::fair_steps).
     pub(crate) fair_steps: usize,
     /// Whether a search of the goals accepts a cycle only if random timeouts don't end it, as in a hunt.
@@ -94,6 +105,22 @@ pub(crate) struct Settings {
 pub(crate) type Sentences = Arc<BTreeMap<&'static str, &'static str>>;
 
 impl Settings {
+    /// Whether nodes can crash, with or without a restart.
+    pub(crate) fn has_crashes(&self) -> bool {
+        self.faults.crashes > 0 || !self.stops.is_empty()
+    }
+
+    /// Whether the network counts equal messages.
+    pub(crate) fn counts_copies(&self) -> bool {
+        self.network == Network::InFlight && self.link_capacity.is_none()
+    }
+
+    /// The same settings, as if the user had stated this limit on equal messages.
+    pub(crate) fn with_copies(&self, limit: u8) -> Self {
+        let copies = if self.counts_copies() { limit } else { 1 };
+        Self { copies, fair_copies: limit, raises_copies: false, ..self.clone() }
+    }
+
     /// Whether some messages are sure to arrive, because the network cannot lose them all.
     pub(crate) fn keeps_messages(&self) -> bool {
         self.network == Network::InFlight && (self.faults.losses != Faults::ENDLESS || self.has_breaks)

@@ -88,7 +88,9 @@ pub(crate) struct Tables {
     pub(crate) has_unnamed_crash: AtomicBool,
     /// Whether a crash with an [outage](super::outages) has been computed.
     pub(crate) has_outage: AtomicBool,
-    /// Whether one was left out, because the history would misread it.
+    /// Whether a [stop](super::stops) has been computed.
+    pub(crate) has_stop: AtomicBool,
+    /// Whether an outage was left out, because the history would misread it.
     pub(crate) has_skipped_outage: AtomicBool,
     /// Whether equal messages have counted as one after faults had ended.
     pub(crate) has_merged_in_calm: AtomicBool,
@@ -145,6 +147,7 @@ impl Tables {
             observable: Memo::new(),
             has_unnamed_crash: AtomicBool::new(false),
             has_outage: AtomicBool::new(false),
+            has_stop: AtomicBool::new(false),
             has_skipped_outage: AtomicBool::new(false),
             has_merged_in_calm: AtomicBool::new(false),
             is_restless: AtomicBool::new(false),

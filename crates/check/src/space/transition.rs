@@ -73,7 +73,7 @@ impl Space {
         let start = actions.len();
         if self.is_pressed(state) {
             actions.extend(self.overdue(state).map(Action::Step));
-            if state.left.crashes > 0 {
+            if self.may_crash(state) {
                 self.enabled_crashes(state, start, actions);
             }
             return;
@@ -98,13 +98,13 @@ impl Space {
                 self.enabled_resets(state, actions);
             }
         }
-        if state.left.crashes > 0 {
+        if self.may_crash(state) {
             self.enabled_crashes(state, start, actions);
         }
         if self.settings.network == Network::InFlight {
             let start = actions.len();
             self.enabled_network_faults(state, actions);
-            if state.left.crashes > 0 {
+            if self.may_crash(state) {
                 (start..actions.len()).for_each(|i| self.interruptions(state, actions[i], actions));
             }
         }
@@ -208,7 +208,7 @@ impl Space {
         }
         let outcome = self.outcome(state, action)?;
         let is_crash = matches!(action, Action::StepThenCrash(..) | Action::Restart(_, ..FIRST_START));
-        if is_crash {
+        if is_crash && !self.is_stop(outcome) {
             self.pay_for_crash(outcome.node, after)?;
         }
         let taken = stimulus.filter(|_| self.settings.network == Network::InFlight);
@@ -266,7 +266,7 @@ impl Space {
     ) -> bool {
         let Effect { after, network } = effect;
         after.violated = outcome.causes.violated;
-        if taken.is_none() && outcome.is_quiet {
+        if taken.is_none() && outcome.is_quiet && !self.settings.remembers {
             return true;
         }
         let mut nodes = *self.tables.nodes.get(state.nodes);
@@ -289,7 +289,7 @@ impl Space {
                 after.violated |= self.settings.dead_is_dead.map_or(0, |property| 1 << property);
             }
         }
-        if outcome.before != outcome.after && self.settings.dead_is_dead.is_some() {
+        if outcome.before != outcome.after && self.drops_messages() {
             let mut word = outcome.node.index();
             while let Some(present) = state.network.as_words().get(word) {
                 network.remove(word, self.deaths(&nodes.cells, word, *present).0);
@@ -386,10 +386,19 @@ impl Space {
         self.tables.cells.at(cell).known(self.locate(word).1)
     }
 
-    /// The messages in a word that change nothing when they arrive.
+    /// The messages in a word that change neither their receiver nor the history when they arrive.
     fn quiet(&self, state: &State, word: usize, messages: u64) -> u64 {
         let cell = self.cells(state)[self.locate(word).0];
-        self.known(cell, word).quiet.yes(word, messages, |message| self.step_of(cell, message).is_quiet)
+        let quiet =
+            self.known(cell, word).quiet.yes(word, messages, |message| self.step_of(cell, message).is_quiet);
+        if !self.settings.remembers {
+            return quiet;
+        }
+
+        let history = self.history(state);
+        let is_unobserved =
+            |message: &u32| self.observed(history, self.step_of(cell, *message).deed) == history;
+        numbers(word, quiet).filter(is_unobserved).fold(0, |bits, message| bits | split(message).1)
     }
 
     /// The stimuli in a word whose steps send something and leave the cell as it is.
@@ -404,7 +413,7 @@ impl Space {
     /// The messages in a word that are dead, and those that were declared dead but would still change
     /// something.
     pub(super) fn deaths(&self, cells: &[u32], word: usize, messages: u64) -> (u64, u64) {
-        if messages == 0 || self.settings.dead_is_dead.is_none() {
+        if messages == 0 || !self.drops_messages() {
             return (0, 0);
         }
         let cell = cells[self.locate(word).0];

@@ -10,6 +10,7 @@ pub(super) fn of_safety(settings: &Settings) -> Vec<&'static str> {
     let crashes = settings.faults.crashes > 0;
     let own = [
         (crashes, "state invariants need not hold while a node is down"),
+        (!settings.stops.is_empty(), "state invariants need not include a node that stops within a step"),
         (
             crashes && settings.has_history,
             "the history does not depend on when a restart without outputs happens",
@@ -19,16 +20,15 @@ pub(super) fn of_safety(settings: &Settings) -> Vec<&'static str> {
 }
 
 /// What a check of the goals assumes.
-pub(super) fn of_liveness(settings: &Settings, may_be_down: bool) -> Vec<&'static str> {
+pub(super) fn of_liveness(settings: &Settings) -> Vec<&'static str> {
+    let may_be_down = !settings.down.is_empty();
+    let has_several = settings.down.allows_several();
     let own = [
         (settings.inputs > 0, "inputs end when faults end"),
         (true, "after faults end, messages are faster than timers"),
         (!settings.is_timed, "after faults end, timers start afresh and have fixed durations; see timed()"),
-        (
-            may_be_down && settings.max_down == 1,
-            "at most one node stays down, and only one that is declared to",
-        ),
-        (may_be_down && settings.max_down > 1, "no more nodes stay down than may_stay_down() allows"),
+        (may_be_down && !has_several, "at most one node stays down, and only one that is declared to"),
+        (has_several, "no more nodes stay down than may_stay_down() allows"),
         (!may_be_down, "no node stays down; see may_stay_down()"),
         (settings.has_choices, "random choices are fair"),
     ];
@@ -42,22 +42,28 @@ fn of_faults(settings: &Settings) -> impl Iterator<Item = &'static str> {
         (settings.is_timed, "clocks drift and processes pause only within the timers' windows"),
         (settings.faults.late_timers > 0, "each timer has at most one late expiry pending"),
         (crashes, "writes are atomic, and the disk keeps what was synced; see tamper()"),
-        (crashes, "a step that crashes before it writes, sends or outputs has not happened"),
+        (settings.has_crashes(), "a step that crashes before it writes, sends or outputs has not happened"),
         (crashes && !settings.first.is_empty(), "a first input is given again after such a crash"),
-        (crashes && !settings.bounds.is_empty(), "no crash interrupts a step that exceeds a bound"),
+        (
+            settings.has_crashes() && !settings.bounds.is_empty(),
+            "no crash interrupts a step that exceeds a bound",
+        ),
     ])
     .chain(of_messages_in_a_crash(settings))
 }
 
 fn of_messages_in_a_crash(settings: &Settings) -> Option<&'static str> {
-    if settings.faults.crashes == 0 || settings.nodes == 1 || !settings.keeps_messages() {
+    if !settings.has_crashes() || settings.nodes == 1 || !settings.keeps_messages() {
         None
     } else if settings.has_actors {
         Some("the crash of an actor loses no message; see Faults::losses")
+    } else if settings.link_capacity.is_none() && !settings.stops.is_empty() {
+        Some("the messages that a node has sent before it crashes or stops still arrive; see ordered_links()")
     } else if settings.link_capacity.is_none() {
         Some("a crash loses only the message that is being handled; see Faults::losses")
     } else {
-        (!settings.has_breaks).then_some("messages to a node that is down wait for its restart; see breaks()")
+        (settings.faults.crashes > 0 && !settings.has_breaks)
+            .then_some("messages to a node that is down wait for its restart; see breaks()")
     }
 }
 

@@ -41,10 +41,10 @@ pub(crate) fn limits_so_far(space: &Space) -> Vec<Caveat> {
         ));
     }
     if space.tables.has_merged.load(Ordering::Relaxed) {
-        let (copies, more) = (space.settings.copies, u16::from(space.settings.copies) + 1);
+        let copies = space.settings.copies;
+        let advice = copies.checked_add(1).map_or_default(|more| format!("; copies({more}) allows one more"));
         let text = format!(
-            "more equal messages were sent than can be in flight ({copies}), and the others never arrived; \
-             copies({more}) allows one more"
+            "more equal messages were sent than can be in flight ({copies}), and the others never arrived{advice}"
         );
         caveats.push(Caveat::new(CaveatKind::Copies, text));
     }

@@ -32,6 +32,9 @@ pub(crate) fn misdeclared(space: &Space) -> Result<(), Flaw> {
             return wrong(format!("{method}() names {node}, which does not exist: the nodes are {nodes:?}"));
         }
     }
+    if settings.is_symmetric && settings.stops.groups().iter().any(|group| group.nodes != nodes) {
+        return Err(Flaw::of_symmetry("may_stay_down() names only some of the nodes".into()));
+    }
     let spent = |node| catch(|| (settings.crash_spends)(node));
     for node in nodes.iter().filter(|_| settings.faults.crashes > 0) {
         match spent(node) {

@@ -3,6 +3,7 @@
 mod assumptions;
 pub(crate) mod caveats;
 mod commutes;
+pub(crate) mod copies;
 pub(crate) mod coverage;
 pub(crate) mod declaration;
 pub(crate) mod digests;
@@ -40,7 +41,7 @@ use crate::verify::digests::Audited;
 use crate::verify::findings::Findings;
 use crate::verify::goals::add_goals;
 use crate::verify::report::{PropertyReport, Report, Status};
-use crate::verify::revival::revival;
+use crate::verify::revival::{dead_for_history, revival};
 use crate::verify::standstill::standstill;
 
 /// What kind of search an exploration comes from.
@@ -76,7 +77,7 @@ impl Space {
     ///
     /// | property | is violated if |
     /// |---|---|
-    /// | `Declaration` | no step is possible; time stops, or a step never fits into its link; [`only`](Self::only), a budget or a node does not exist; a function such as the environment panics; or the search has [left out declared runs](Findings) |
+    /// | `Declaration` | no step is possible; equal messages pile up without end, and [`copies`](crate::Cluster::copies) states no limit; time stops, or a step never fits into its link; [`only`](Self::only), a budget or a node does not exist; a function such as the environment panics; or the search has [left out declared runs](Findings) |
     /// | `Symmetry` | a [symmetric](crate::Cluster::symmetric) cluster does not treat all nodes alike |
     /// | `Digest` | the digest of a [foreign](crate::foreign) node omits something that matters |
     ///
@@ -104,20 +105,28 @@ impl Space {
     /// # Errors
     /// [`SpillError`] if the folder cannot be used.
     pub fn verify_on_disk(&self, limits: &Limits, spill: &Spill) -> Result<Findings, SpillError> {
-        guarded(self, limits, || {
-            let space = self.recording();
-            let Spilled { exploration, watcher, is_resumed } = search_on_disk(&space, limits, spill)?;
-            let mut findings = Verifier::new(&space, &watcher).conclude(exploration, Searched::Shortest);
-            if is_resumed && space.settings.is_symmetric {
-                findings.caveats.push(Caveat::new(
-                    CaveatKind::SymmetrySample,
-                    "symmetry was not tested for all that the history saw before the search was resumed",
-                ));
+        let findings = copies::with_enough(self, limits, |space, limits| {
+            // Each higher limit on copies is a search of its own.
+            let mut spill = spill.clone();
+            if space.settings.copies > copies::first_limit(&self.settings) && self.settings.raises_copies {
+                spill.folder.push(format!("copies-{}", space.settings.copies));
             }
-            Ok(findings)
-        })
-        .map(|findings| add_goals(self, findings, limits))
+            guarded(space, limits, || verify_spilled(&space.recording(), limits, &spill))
+        })?;
+        Ok(add_goals(self, findings, limits))
     }
+}
+
+fn verify_spilled(space: &Space, limits: &Limits, spill: &Spill) -> Result<Findings, SpillError> {
+    let Spilled { exploration, watcher, is_resumed } = search_on_disk(space, limits, spill)?;
+    let mut findings = Verifier::new(space, &watcher).conclude(exploration, Searched::Shortest);
+    if is_resumed && space.settings.is_symmetric {
+        findings.caveats.push(Caveat::new(
+            CaveatKind::SymmetrySample,
+            "symmetry was not tested for all that the history saw before the search was resumed",
+        ));
+    }
+    Ok(findings)
 }
 
 /// Like [`Space::verify`], without the goals.
@@ -181,6 +190,7 @@ impl<'a> Verifier<'a> {
             coverage = coverage::coverage(space);
             caveats.extend(vacuity::unused_events(space, &coverage));
             caveats.extend(vacuity::weak_properties(space));
+            caveats.extend(dead_for_history(space));
         }
         if trusted.is_ok() && scope.symmetry {
             // If a run is not real, some test must fail.
@@ -195,7 +205,10 @@ impl<'a> Verifier<'a> {
             caveats.extend(revival(space).into_iter().chain(space.ignored_resets()));
         }
         let has_finished = report.is_complete() || exploration.cut == Some(Cut::Sampled);
-        if trusted.is_ok() && has_finished && !report.is_violated() {
+        // A cluster that lacks its acknowledgements comes to rest too early, so its deadlock may not be real.
+        let is_doubtful = report.violates_only(NO_DEADLOCK)
+            && caveats.iter().any(|caveat| caveat.kind() == CaveatKind::UnacknowledgedWrites);
+        if trusted.is_ok() && (has_finished && !report.is_violated() || is_doubtful) {
             trusted = gaps::refuse(space, &mut caveats);
         }
         if let Some(flaw) = trusted.err().or(unconfirmed) {
@@ -245,14 +258,16 @@ fn verify_with(space: &Space, limits: &Limits, explore: fn(Verifier<'_>) -> Find
 fn try_verify_with<E>(
     space: &Space,
     limits: &Limits,
-    explore: impl FnOnce(Verifier<'_>) -> Result<Findings, E>,
+    explore: impl Fn(Verifier<'_>) -> Result<Findings, E>,
 ) -> Result<Findings, E> {
-    let mut findings =
-        guarded(space, limits, || explore(Verifier::new(space, &Watcher::new(space, limits))))?;
-    digests::add_hidden_violations(space, &mut findings, limits);
-    let is_counted = findings.is_complete() && !findings.is_violated();
-    let count = || findings.combinations.unwrap_or_else(|| space.combinations().count());
-    Ok(Findings { combinations: is_counted.then(count), ..findings })
+    copies::with_enough(space, limits, |space, limits| {
+        let mut findings =
+            guarded(space, limits, || explore(Verifier::new(space, &Watcher::new(space, limits))))?;
+        digests::add_hidden_violations(space, &mut findings, limits);
+        let is_counted = findings.is_complete() && !findings.is_violated();
+        let count = || findings.combinations.unwrap_or_else(|| space.combinations().count());
+        Ok(Findings { combinations: is_counted.then(count), ..findings })
+    })
 }
 
 /// Runs a check unless the cluster is declared wrongly. A panic of the user's code becomes a report.

@@ -194,7 +194,10 @@ fn follow_line(space: &Space, state: &State, line: &Line, rules: Rules) -> Optio
         Happening::Tick => Action::Tick,
     };
     let next = match space.try_apply(state, action) {
-        None if rules == Rules::AlsoFair => liveness::apply_fair(space, state, action),
+        // Any trace may stop a node that can be down once faults have ended.
+        None if rules == Rules::AlsoFair || matches!(action, Action::Restart(..)) => {
+            liveness::apply_fair(space, state, action)
+        }
         next => next,
     };
     Some((action, next?))
@@ -204,6 +207,7 @@ fn follow_line(space: &Space, state: &State, line: &Line, rules: Rules) -> Optio
 fn described_by(space: &Space, state: &State, line: &Line) -> Option<Action> {
     let mut possible = Vec::new();
     space.enabled(state, &mut possible);
+    possible.extend(liveness::final_stops(space, state));
     let stimulus = line.event().and_then(|event| space.behaviour.stimulus(line.node, event));
     possible.into_iter().filter(|action| action.stimulus() == stimulus).find(|action| {
         let own = record::line(space, line.step, state, *action);

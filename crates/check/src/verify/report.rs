@@ -80,6 +80,12 @@ impl Report {
         self.properties.iter().any(|property| property.status == Status::Violated)
     }
 
+    /// Whether this property is violated, and no other one.
+    pub(crate) fn violates_only(&self, name: &str) -> bool {
+        let mut violated = self.properties.iter().filter(|property| property.status == Status::Violated);
+        self.is_violated() && violated.all(|property| property.name == name)
+    }
+
     /// Whether all is well: every reachable state was explored, every invariant holds, everything that
     /// must be possible is, and every transition was taken.
     pub fn is_ok(&self) -> bool {

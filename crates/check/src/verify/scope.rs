@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::Serialize;
 
+use crate::faults::down::DownSets;
 use crate::faults::network::{Faults, Network};
 use crate::space::Space;
 use crate::verify::assumptions;
@@ -20,6 +21,9 @@ pub struct Scope {
     pub network: Network,
     /// How many equal messages can be in flight. `None` if a message can arrive any number of times.
     pub copies: Option<u8>,
+    /// Whether that limit was stated or met. Otherwise it has made no difference.
+    #[serde(skip)]
+    pub(crate) limits_copies: bool,
     /// How many messages an [ordered link](crate::Cluster::ordered_links) holds. `None` if links are not ordered.
     pub link_capacity: Option<u8>,
     /// Whether nodes are told of [broken connections](crate::Cluster::breaks). `faults.losses` then counts the breaks.
@@ -30,6 +34,9 @@ pub struct Scope {
     pub choices: bool,
     /// How often each fault may happen.
     pub faults: Faults,
+    /// The arguments of [`Cluster::may_stay_down`](crate::Cluster::may_stay_down).
+    #[serde(skip_serializing_if = "DownSets::is_empty")]
+    pub(crate) may_stay_down: DownSets,
     /// How many inputs the application may give.
     pub inputs: usize,
     /// How many events come before the initial state: the prologue and the first inputs.
@@ -79,11 +86,13 @@ impl Space {
             nodes: settings.nodes,
             network: settings.network,
             copies: (settings.network == Network::InFlight).then_some(settings.copies),
+            limits_copies: !settings.raises_copies,
             link_capacity: settings.link_capacity,
             breaks: settings.has_breaks,
             spares_nodes: settings.spares_nodes,
             choices: settings.has_choices,
             faults: settings.faults,
+            may_stay_down: settings.stops.clone(),
             inputs: settings.inputs,
             scripted: settings.first.len() + settings.prologue.len(),
             environment: settings.has_environment,
@@ -121,6 +130,7 @@ impl fmt::Display for Scope {
                 format!("messages arrive in order; a link holds up to {capacity}")
             }
             None => "messages arrive in any order, any number of times or never".into(),
+            Some(_) if !self.limits_copies => "messages arrive in any order".into(),
             Some(1) => "messages arrive in any order; equal messages in flight count as one".into(),
             Some(copies) => {
                 format!("messages arrive in any order; up to {copies} equal ones can be in flight")
@@ -135,6 +145,10 @@ impl fmt::Display for Scope {
             "losses" if self.breaks => format!("broken connections: {}", how_many(count)),
             _ => format!("{}: {}", name.replace('_', " "), how_many(count)),
         });
+        let stops = self.may_stay_down.groups().iter();
+        let faults = faults.chain(
+            stops.map(|group| format!("crashes without a restart: {} of {:?}", group.count, group.nodes)),
+        );
         let events = [
             (true, format!("inputs: {}", self.inputs)),
             (self.scripted > 0, format!("events before the initial state: {}", self.scripted)),

@@ -6,8 +6,6 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::base::claim::{About, COMES_TO_REST, CONTRACT};
-use crate::base::panics::catch;
-use crate::faults::network::Network;
 use crate::space::Space;
 use crate::space::behaviour::{Life, Offers, Outcome};
 use crate::space::caveat::{Caveat, CaveatKind, applicable};
@@ -15,9 +13,6 @@ use crate::space::gaps;
 use crate::space::messages::{Messages, numbers};
 use crate::trace::shortened;
 use crate::verify::coverage::{Coverage, armed_timers};
-
-/// How many skipped steps are shown to the history.
-const MAX_SKIPPED_STEPS: usize = 1000;
 
 /// Caveats about events and faults that were declared, but never happened.
 pub(crate) fn unused_events(space: &Space, coverage: &[Coverage]) -> Vec<Caveat> {
@@ -46,7 +41,8 @@ pub(crate) fn unused_events(space: &Space, coverage: &[Coverage]) -> Vec<Caveat>
             "choices() never returned anything to draw",
         ),
         (
-            is_never(|offers| offers.due.is_some())
+            !settings.needs_acknowledges
+                && is_never(|offers| offers.due.is_some())
                 && cells().any(|(cell, _)| space.behaviour.has_writes_behind(cell)),
             "no write behind was ever acknowledged; acknowledges() tells the node when one is durable",
         ),
@@ -61,14 +57,17 @@ fn missing_crashes(space: &Space) -> Option<Caveat> {
     if space.settings.faults.crashes == 0 {
         return None;
     }
-    if !space.tables.crashes().any(|(_, crash)| space.behaviour.life(crash.before) == Life::Up) {
-        return Some(Caveat::new(
-            CaveatKind::NoEffect,
-            "no crash was possible, because its budget is empty or can_crash() forbids it",
-        ));
+    let can_pay = |node: &_| space.can_pay_for_crash(&space.initial(), *node);
+    let is_restart =
+        |crash: &Outcome| space.behaviour.life(crash.before) == Life::Up && !space.is_stop(crash);
+    let has_crashed = space.tables.crashes().any(|(_, crash)| is_restart(crash));
+    if !has_crashed && space.nodes().iter().any(|node| can_pay(&node)) {
+        let text =
+            "no crash was possible, because can_crash() forbids it; let it name a node, or call crashes(0)";
+        return Some(Caveat::new(CaveatKind::NoCrash, text));
     }
-    let is_spared = |node: &_| !space.can_pay_for_crash(&space.initial(), *node);
-    let spared = space.nodes().iter().filter(is_spared).map(|node| node.to_string());
+
+    let spared = space.nodes().iter().filter(|node| !can_pay(node)).map(|node| node.to_string());
     Caveat::naming(
         CaveatKind::SparedNodes,
         "these nodes never crashed, because their budget is empty",
@@ -117,7 +116,6 @@ pub(crate) fn weak_properties(space: &Space) -> Vec<Caveat> {
         caveats.push(weak("the cluster declares no invariant, so only Contract was checked".into()));
     }
     caveats.extend(restless_node(space).map(weak));
-    caveats.extend(hidden_steps(space));
     caveats
 }
 
@@ -155,26 +153,6 @@ fn restless_node(space: &Space) -> Option<String> {
     ))
 }
 
-/// The default network skips steps that change nothing and emit only notes, which is wrong if the history reacts to them.
-fn hidden_steps(space: &Space) -> Option<Caveat> {
-    if space.settings.network != Network::Monotone {
-        return None;
-    }
-    // Each step is shown to the first history that its cell was met with.
-    let mut histories = FxHashMap::default();
-    for nodes in space.combinations().take(10 * MAX_SKIPPED_STEPS) {
-        nodes.cells[..space.settings.nodes]
-            .iter()
-            .for_each(|cell| _ = histories.entry(*cell).or_insert(nodes.history));
-    }
-    let quiet = space.tables.steps().filter(|step| step.is_quiet);
-    let mut skipped =
-        quiet.filter_map(|step| Some((*histories.get(&step.before)?, step.deed))).take(MAX_SKIPPED_STEPS);
-    skipped
-        .any(|(history, deed)| catch(|| space.behaviour.observe(history, deed)) != Ok(history))
-        .then(gaps::skipped_steps)
-}
-
 /// Caveats about the limits of the model that a search has met, complete or not.
 pub(crate) fn limits_met(space: &Space) -> Vec<Caveat> {
     let settings = &space.settings;
@@ -186,7 +164,7 @@ pub(crate) fn limits_met(space: &Space) -> Vec<Caveat> {
         exceeded.collect(),
     ));
     caveats.extend(gaps::of_crashes(space));
-    if settings.faults.crashes > 0 && !settings.prologue.is_empty() {
+    if settings.has_crashes() && !settings.prologue.is_empty() {
         caveats.push(Caveat::new(
             CaveatKind::PrologueCrashes,
             "no crash interrupts the prologue, or the first starts before it",

@@ -42,6 +42,8 @@ impl Explorer<'_> {
     }
 
     pub(super) fn crash(&mut self, world: &World, id: u8, least_kept: usize, next: &mut Vec<World>) {
+        self.stop(world, id, least_kept, next);
+
         let server = &world.servers[usize::from(id)];
         if world.left.crashes == 0
             || world.offline.contains(&id)
@@ -58,16 +60,11 @@ impl Explorer<'_> {
                 return;
             }
             world.sync(id, kept);
-            for peer in (0..self.case.table.nodes).filter(|peer| *peer != id) {
-                match self.case.links {
-                    Some(links) if links.breaks => world.hang_up(id, peer),
-                    Some(_) => world.close_sockets(id, peer),
-                    None => {}
-                }
-            }
+            self.end_connections(&mut world, id);
             let disk = world.servers[usize::from(id)].disk;
             if let Some(ops) = self.boot(&mut world, id, disk) {
-                next.extend((world.left.crashes > 0).then(|| World { down: Some(id), ..world.clone() }));
+                let can_repeat = world.left.crashes > 0 || self.can_stop(&world);
+                next.extend(can_repeat.then(|| World { down: Some(id), ..world.clone() }));
                 next.push(World { offline: &world.offline | &BTreeSet::from([id]), ..world.clone() });
                 self.found.stands_still |= self.overflows(&ops);
                 self.finish(&mut world, id, &ops);
@@ -79,10 +76,42 @@ impl Explorer<'_> {
         }
     }
 
+    fn can_stop(&self, world: &World) -> bool {
+        world.dead.len() < self.case.events.stops.into()
+    }
+
+    /// The crashes without a restart.
+    fn stop(&self, world: &World, id: u8, least_kept: usize, next: &mut Vec<World>) {
+        let server = &world.servers[usize::from(id)];
+        if !self.can_stop(world) || world.offline.contains(&id) || !self.case.is_within(&server.machine) {
+            return;
+        }
+
+        for kept in least_kept..=server.unsynced.len() {
+            let mut world = world.clone();
+            world.sync(id, kept);
+            self.end_connections(&mut world, id);
+            world.servers[usize::from(id)].timers.clear();
+            world.offline.insert(id);
+            world.dead.insert(id);
+            next.push(world);
+        }
+    }
+
+    fn end_connections(&self, world: &mut World, id: u8) {
+        for peer in (0..self.case.table.nodes).filter(|peer| *peer != id) {
+            match self.case.links {
+                Some(links) if links.breaks => world.hang_up(id, peer),
+                Some(_) => world.close_sockets(id, peer),
+                None => {}
+            }
+        }
+    }
+
     /// Restarts a node that is in an outage, with and without another crash.
     pub(super) fn end_outages(&mut self, world: &World, next: &mut Vec<World>) {
         let can_crash = !world.opening.is_empty() || self.is_within(world);
-        for &id in world.offline.iter().filter(|_| world.down.is_none()) {
+        for &id in world.offline.difference(&world.dead).filter(|_| world.down.is_none()) {
             let mut world = world.clone();
             world.offline.remove(&id);
             let disk = world.servers[usize::from(id)].disk;

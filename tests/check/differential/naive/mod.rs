@@ -47,7 +47,7 @@ pub(super) enum Explored {
     Complete(Box<Found>),
 }
 
-/// Each machine with its disk, and the history.
+/// Each running machine with its disk, and the history.
 pub(super) type Combination = (Vec<(Node, u8)>, Past);
 
 #[derive(Default)]
@@ -101,6 +101,8 @@ struct World {
     down: Option<u8>,
     /// The nodes that have crashed, and may restart at any later moment.
     offline: BTreeSet<u8>,
+    /// Those of them that never restart.
+    dead: BTreeSet<u8>,
     /// The properties of steps that the last step has violated, as bits.
     violated: u16,
 }
@@ -127,7 +129,7 @@ pub(super) fn explore(case: &Case) -> Explored {
             let successors = explorer.successors(world).into_iter().filter(|world| !world.is_overfull);
             for world in successors.map(|world| world.tidied(case)).filter(|world| seen.insert(world.clone()))
             {
-                size += usize::from(world.offline.is_empty());
+                size += usize::from(world.offline == world.dead);
                 next.push(world);
             }
             if size > max_states {
@@ -166,7 +168,7 @@ impl World {
     }
 
     fn is_judged(&self) -> bool {
-        !self.is_transient() && self.offline.is_empty()
+        !self.is_transient() && self.offline == self.dead
     }
 
     fn rests(&self, case: &Case) -> bool {
@@ -182,6 +184,9 @@ impl World {
         if case.search.dead {
             self.drop_dead(case);
         }
+        self.network.retain(|(to, ..), _| !self.dead.contains(to));
+        self.queues.retain(|(to, _), _| !self.dead.contains(to));
+        while self.opening.pop_if(|(id, _)| self.dead.contains(id)).is_some() {}
         Self { is_overfull: false, ..self }
     }
 
@@ -210,7 +215,8 @@ impl Explorer<'_> {
             decided |= u16::from(world.rests(self.case) && !self.case.is_done(&machines)) << NO_DEADLOCK;
             decided |= u16::from(self.case.witness(&machines)) << WITNESS;
             self.found.has_rested |= world.rests(self.case);
-            let servers = world.servers.iter().map(|server| (server.machine.clone(), server.disk));
+            let running = (0..).zip(&world.servers).filter(|(id, _)| !world.dead.contains(id));
+            let servers = running.map(|(_, server)| (server.machine.clone(), server.disk));
             self.found.combinations.insert((servers.collect(), world.past.clone()));
         }
         for index in (0..NAMES.len()).filter(|index| decided >> index & 1 == 1) {
@@ -236,6 +242,7 @@ impl Explorer<'_> {
             opening: Vec::new(),
             down: None,
             offline: BTreeSet::new(),
+            dead: BTreeSet::new(),
             violated: 0,
         };
         let mut beginning =
@@ -262,7 +269,8 @@ impl Explorer<'_> {
             self.handle(&mut world, *id, &Event::Input(*input));
         }
         beginning.opening.reverse();
-        let beginning = (faults.crashes > 0 && beginning.is_transient()).then_some(beginning);
+        let beginning =
+            ((faults.crashes > 0 || events.stops > 0) && beginning.is_transient()).then_some(beginning);
         self.is_within(&world).then(|| (world.tidied(self.case), beginning))
     }
 
@@ -423,7 +431,7 @@ impl Explorer<'_> {
                     world.enqueue((message.0, id), content, links.capacity);
                 } else if message.0 < self.case.table.nodes {
                     let count = world.network.entry(message).or_default();
-                    *count = (*count + 1).min(world.left.copies.unwrap_or(1));
+                    *count = count.saturating_add(1).min(world.left.copies.unwrap_or(1));
                     if !self.sent.contains(&message) {
                         self.sent.push(message);
                     }

@@ -110,10 +110,12 @@ impl<M: Machine, H: History<M>> Machines for Typed<M, H> {
     }
 
     fn can_crash(&self, cell: &AnyCell) -> bool {
-        match &self.can_crash {
-            Some(can_crash) => can_crash(&cell.typed::<M>().machine),
-            None => true,
+        for can_crash in &self.can_crash {
+            if can_crash(&cell.typed::<M>().machine) {
+                return true;
+            }
         }
+        self.can_crash.is_empty()
     }
 
     fn has_disk(&self, cell: &AnyCell) -> bool {
@@ -261,8 +263,13 @@ impl<M: Machine, H: History<M>> Machines for Typed<M, H> {
         nodes: &Nodes,
         network: &Messages,
     ) -> bool {
-        let view = View::new(&interpreter.values, *nodes);
+        let view = View::new(&interpreter.values, *nodes, interpreter.stopped(nodes));
         self.judge_state(interpreter, property, view, interpreter.monitor(nodes), InTransit::Set(network))
+    }
+
+    fn holds_of_running(&self, interpreter: &Interpreter, property: usize, nodes: &Nodes) -> bool {
+        let Condition::Always(holds) = &self.conditions[property] else { return false };
+        holds(&View::new(&interpreter.values, *nodes, interpreter.stopped(nodes)).without_stopped())
     }
 
     fn ask(&self, interpreter: &Interpreter, cells: &[u32], up: NodeSet, question: Question) -> bool {
@@ -278,10 +285,6 @@ impl<M: Machine, H: History<M>> Machines for Typed<M, H> {
                 matches!(&self.conditions[property], Condition::Recoverable(recovery) if recovery.is_at_goal(&running))
             }
         }
-    }
-
-    fn may_be_down(&self, node: NodeId) -> bool {
-        matches!(&self.liveness, Some(liveness) if (liveness.may_be_down)(node))
     }
 
     fn expires(&self, timer: &AnyStimulus, is_first: bool) -> u8 {

@@ -11,7 +11,7 @@ use althing::outbox::{Op, Outbox};
 use crate::base::erased::hash_of;
 use crate::base::unflushed;
 use crate::declare::erased::AnyCell;
-use crate::declare::property::{Condition, InTransit, View};
+use crate::declare::property::{Condition, InTransit, Stopped, View};
 use crate::declare::typed::Typed;
 use crate::declare::values::Observers;
 use crate::faults::cell::{Cell, Stimulus};
@@ -28,6 +28,7 @@ pub(super) struct Live<M: Machine, H: History<M>> {
     interpreter: Arc<Interpreter>,
     typed: Arc<Typed<M, H>>,
     cells: Vec<Cell<M>>,
+    stopped: Stopped,
     observers: Observers,
     judge: StateJudge,
     attempt: Attempt<M>,
@@ -51,7 +52,8 @@ impl<M: Machine, H: History<M>> Live<M, H> {
         }
         let observers = values.histories.get(nodes.history).clone();
         let attempt = Attempt::new(&cells[0]);
-        Self { cells, judge: StateJudge::default(), observers, attempt, interpreter, typed }
+        let stopped = interpreter.stopped(nodes);
+        Self { cells, stopped, judge: StateJudge::default(), observers, attempt, interpreter, typed }
     }
 }
 
@@ -223,17 +225,17 @@ impl<M: Machine, H: History<M>> LiveNodes for Live<M, H> {
     }
 
     fn hold(&mut self, invariants: u64, network: &Transit) -> bool {
-        let Self { interpreter, typed, cells, observers, judge, .. } = self;
+        let Self { interpreter, typed, cells, stopped, observers, judge, .. } = self;
         let history = observers.history.get();
         judge.all_hold(interpreter, invariants, &observers.history, &|property| {
-            let view = View::of_running(cells, history);
+            let view = View::of_running(cells, history, *stopped);
             typed.judge_state(interpreter, property, view, &observers.monitor, InTransit::List(network))
         })
     }
 
     fn true_after(&self, deeds: &[u32], properties: u64, network: &Transit) -> u64 {
         self.interpreter.true_after(&self.observers, deeds, properties, &|property, observers| {
-            let view = View::of_running(&self.cells, observers.history.get());
+            let view = View::of_running(&self.cells, observers.history.get(), self.stopped);
             self.typed.judge_state(
                 &self.interpreter,
                 property,
@@ -267,7 +269,9 @@ impl<M: Machine, H: History<M>> LiveNodes for Live<M, H> {
     }
 
     fn load_cell(&mut self, cell: u32) {
-        let cell = self.interpreter.values.cells.get(cell).typed();
+        let life = self.interpreter.values.cells.life(cell);
+        let cell: &Cell<M> = self.interpreter.values.cells.get(cell).typed();
+        self.stopped.set(cell.node, life);
         copy(cell, &mut self.cells[cell.node.index()]);
     }
 

@@ -124,28 +124,32 @@ impl<M: Machine, H: History<M>> Typed<M, H> {
             Condition::Contract | Condition::DeadIsDead => true,
             Condition::Step(_) | Condition::Node(_) => true,
             Condition::Always(holds) if interpreter.reads_only_history(property) => {
-                holds(&view.watched(has_looked))
+                view.watched(has_looked).satisfies(&|view| holds(view))
             }
-            Condition::Always(holds) => holds(&view),
-            Condition::DoneAtRest(is_done) => !is_at_rest(&view) || is_done(&view),
+            Condition::Always(holds) => view.satisfies(&|view| holds(view)),
+            Condition::DoneAtRest(is_done) => !is_at_rest(&view) || is_done(&view.without_stopped()),
             Condition::AtRest => is_at_rest(&view),
             Condition::Linearizable => monitor.violation().is_none(),
             Condition::Answered => monitor.has_answered(),
             Condition::Sometimes(happens) => {
                 happens(&Scene::new(view, &interpreter.values, network).watched(has_looked))
             }
-            Condition::Recoverable(recovery) => recovery.succeeds(&mut view.cells(), &self.host),
+            Condition::Recoverable(recovery) => {
+                view.running().next().is_none()
+                    || recovery.succeeds(&mut view.without_stopped().cells(), &self.host)
+            }
         }
     }
 
-    /// Whether all nodes are idle: none has an armed timer, a pending acknowledgement or a pending choice.
+    /// Whether the running nodes are idle: none has an armed timer, a pending acknowledgement or a pending choice.
     fn all_rest(&self, view: &View<'_, M, H>) -> bool {
         for cell in view.cells() {
             if !cell.timers.is_empty() || self.host.due(cell).is_some() || !self.choices_of(cell).is_empty() {
                 return false;
             }
         }
-        true
+        // If all nodes have stopped, none of them waits for anything.
+        view.running().next().is_some()
     }
 }
 

@@ -41,6 +41,7 @@ impl Deferral<'_> {
         let Faults { crashes, losses, duplicates, cuts, late_timers: _ } = state.left;
         let can_lose = space.is_ordered() && (losses > 0 || cuts > 0 || state.cut != 0);
         if crashes > 0
+            || !space.settings.stops.is_empty()
             || duplicates > 0
             || can_lose
             || space.settings.dead_is_dead.is_some()

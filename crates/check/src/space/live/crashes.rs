@@ -11,15 +11,32 @@ use crate::space::phase::Phase;
 use crate::space::state::{Action, Fate, State};
 
 impl<'a> LiveRun<'a> {
-    /// Whether the faults and budgets allow this node to crash.
-    pub(crate) fn can_pay_for_crash(&self, node: NodeId) -> bool {
-        self.space.can_pay_for_crash(&self.rest, node)
+    /// Whether any crash may still be possible, with or without a restart.
+    pub(crate) fn may_crash(&self) -> bool {
+        self.rest.left.crashes > 0 || self.allows_stops
+    }
+
+    /// Whether the faults and budgets allow this node to crash, or it may stop.
+    pub(crate) fn can_crash(&self, node: NodeId) -> bool {
+        self.can_stop(node) || !self.stopped.contains(node) && self.space.can_pay_for_crash(&self.rest, node)
+    }
+
+    pub(crate) fn can_stop(&self, node: NodeId) -> bool {
+        self.allows_stops
+            && !self.stopped.contains(node)
+            && self.space.settings.stops.allows(self.stopped.with(node))
+    }
+
+    pub(crate) fn forbid_stops(&mut self) {
+        self.allows_stops = false;
     }
 
     /// The crashes of a node between two steps or, if it is not running, within its start.
     pub(crate) fn restarts(&self, node: NodeId) -> Vec<Action> {
         let mut crashes = Vec::new();
-        self.space.restarts(&self.state_before(node, None), node, &mut crashes);
+        let state = self.state_before(node, None);
+        self.space.restarts(&state, node, &mut crashes);
+        self.drop_forbidden_stops(&state, &mut crashes);
         crashes
     }
 
@@ -34,19 +51,42 @@ impl<'a> LiveRun<'a> {
                 state.network.insert(stimulus);
             }
             self.space.interruptions(&state, step, &mut crashes);
+            self.drop_forbidden_stops(&state, &mut crashes);
         }
         self.attempt = None;
         crashes
     }
 
-    /// A state with all that decides the crashes of a node in this step: its cell, the faults, the budgets and maybe the history.
+    /// Those [interruptions](Self::interruptions) that stop the node.
+    pub(crate) fn stops_within(&mut self, step: Action, source: Option<Source>) -> Vec<Action> {
+        let mut crashes = self.interruptions(step, source);
+        if let Some(node) = crashes.first().and_then(|crash| Some(self.space.node_of(crash.stimulus()?))) {
+            let state = self.state_with(node, self.number(node), None);
+            crashes.retain(|crash| self.is_stop(&state, *crash));
+        }
+        crashes
+    }
+
+    fn is_stop(&self, state: &State, crash: Action) -> bool {
+        self.space.outcome(state, crash).is_some_and(|outcome| self.space.is_stop(outcome))
+    }
+
+    fn drop_forbidden_stops(&self, state: &State, crashes: &mut Vec<Action>) {
+        // A node that waits for an interrupted restart may have no other way to go on.
+        if !self.allows_stops && !self.space.settings.stops.is_empty() && self.phase == Phase::Running {
+            crashes.retain(|crash| !self.is_stop(state, *crash));
+        }
+    }
+
+    /// A state with all that decides the crashes of a node in this step: its cell, the faults, the budgets, the nodes that
+    /// have stopped, and maybe the history.
     fn state_before(&self, node: NodeId, stimulus: Option<u32>) -> State {
         let (space, cell) = (self.space, self.number(node));
         // A history grows with its run, so it takes long to number. It only decides about optional points and outages.
         let mut steps = [None, stimulus].into_iter().map(|it| space.crashes(space.uninterrupted(cell, it)));
         let reads_history = space.settings.has_history
             && steps.any(|crashes| {
-                crashes.points > crashes.required.len()
+                crashes.points > crashes.required_points
                     || crashes.required.iter().any(|crash| crash.needs_outage || crash.has_long_restart)
             });
         self.state_with(node, cell, reads_history.then(|| self.nodes.number_history()))
@@ -54,6 +94,9 @@ impl<'a> LiveRun<'a> {
 
     fn state_with(&self, node: NodeId, cell: u32, history: Option<u32>) -> State {
         let mut nodes = *self.space.tables.nodes.get(self.rest.nodes);
+        for stopped in self.stopped {
+            nodes.cells[stopped.index()] = self.number(stopped);
+        }
         nodes.cells[node.index()] = cell;
         nodes.history = history.unwrap_or(nodes.history);
         State { nodes: self.space.tables.nodes.intern(nodes), ..self.rest.but_network() }
@@ -91,7 +134,7 @@ impl<'a> LiveRun<'a> {
             return Ok(false);
         }
         self.pay(action, source.filter(|_| action.fate() != Fate::Dropped), breaks);
-        if !matches!(action, Action::Restart(_, FIRST_START)) {
+        if !matches!(action, Action::Restart(_, FIRST_START)) && !space.is_stop(outcome) {
             space.pay_for_crash(node, &mut self.rest);
         }
         self.count(outcome.transitions);
@@ -113,6 +156,7 @@ impl<'a> LiveRun<'a> {
         let mut nodes = *self.space.tables.nodes.get(self.rest.nodes);
         nodes.cells.iter_mut().zip(self.parked).for_each(|(cell, parked)| *cell = parked.unwrap_or(*cell));
         self.phase = self.space.phase_of(&nodes);
+        self.stopped = self.space.stopped(&nodes.cells);
         self.up = all.iter().filter(|node| self.parked[node.index()].is_none()).collect();
         all.iter().for_each(|node| self.note_change(node));
     }
@@ -153,7 +197,7 @@ impl<'a> LiveRun<'a> {
 
     /// Whether the first action can be [`REWIND`].
     pub(crate) fn can_rewind(&self) -> bool {
-        self.actions.is_empty() && self.rest.left.crashes > 0 && self.space.can_rewind(&self.space.initial())
+        self.actions.is_empty() && self.may_crash() && self.space.can_rewind(&self.space.initial())
     }
 
     /// What can happen in the opening. The first is the action without a crash, if there is one.

@@ -10,7 +10,7 @@ use althing::outbox::{Op, Outbox};
 use althing::recording::{Line, Start};
 
 use crate::declare::cluster::Cluster;
-use crate::declare::property::{Condition, View};
+use crate::declare::property::{Condition, Stopped, View};
 use crate::faults::cell::Cell;
 use crate::tools::audit::recording::{Item, LineOf, StartOf, What, malformed};
 use crate::tools::audit::{AuditError, Recorded, Violation};
@@ -219,7 +219,9 @@ impl<'a, M: Recorded, H: History<M>> Judge<'a, M, H> {
     fn look(&self, place: usize) -> Option<&'static str> {
         let holds = |condition: &Condition<M, H>| match condition {
             Condition::Node(holds) => holds(&self.cells[place]),
-            Condition::Always(holds) => holds(&View::of_running(&self.cells, &self.history)),
+            Condition::Always(holds) => {
+                holds(&View::of_running(&self.cells, &self.history, Stopped::default()))
+            }
             Condition::Contract | Condition::DeadIsDead | Condition::Step(_) => true,
             Condition::Recoverable(_) | Condition::Sometimes(_) | Condition::DoneAtRest(_) => true,
             Condition::Linearizable | Condition::Answered | Condition::AtRest => true,

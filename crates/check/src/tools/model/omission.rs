@@ -18,9 +18,10 @@ impl Model {
     /// number, so that a new note stands out. `--notes` and `--json` still list them, with your `reason`.
     ///
     /// A check fails if it has [left out declared runs](crate::Findings), and its message names the kind. If you acknowledge that
-    /// kind, the check passes with a note. This also applies to the result of [`space`](Self::space).
+    /// kind, the check passes. So do your own checks of the model's [`space`](Self::space).
     ///
-    /// With [`CaveatKind::GoalsUnchecked`], `check` and [`verify`](crate::Space::verify) leave the goals to `liveness`.
+    /// [`CaveatKind::GoalsUnchecked`] also turns a part of the check off: `check` and [`verify`](crate::Space::verify) then
+    /// leave the goals to `liveness`.
     ///
     /// ```
     /// # use althing::{NodeSet, raft::election::{Config, Election}};

@@ -13,13 +13,15 @@ use crate::space::Space;
 use crate::tools::stateright::Checked;
 use crate::verify::findings::Findings;
 use crate::verify::goals::add_goals;
-use crate::verify::{Searched, Verifier, guarded};
+use crate::verify::{Searched, Verifier, copies, guarded};
 
 impl Space {
     /// Like [`verify_in_full`](Self::verify_in_full), but with stateright's breadth-first search. It is slower. Its
     /// counterexamples are not always the shortest, but no step can be left out of them.
     pub fn verify_by_stateright(&self, limits: &Limits) -> Findings {
-        let Ok(findings) = guarded(self, limits, || Ok::<_, !>(search_by_stateright(self, limits)));
+        let Ok(findings) = copies::with_enough(self, limits, |space, limits| {
+            guarded(space, limits, || Ok::<_, !>(search_by_stateright(space, limits)))
+        });
         add_goals(self, findings, limits)
     }
 }

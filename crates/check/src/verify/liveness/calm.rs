@@ -16,7 +16,7 @@
 //! | without windows: when faults end, every timer has just been armed | a timer that was armed long before |
 //! | durations are whole ticks | two timers that are due at nearly the same time; if they are due at the same tick, either can be first |
 //! | one node is first from then on, and all others are equally slow | another node that becomes first later |
-//! | two equal messages can be in flight on the default network, and otherwise as many as [`copies`](crate::Cluster::copies) allows | further arrivals; a caveat says so |
+//! | if the user has called [`copies`](crate::Cluster::copies), only that many equal messages can be in flight | further arrivals; a caveat says so |
 //! | the application gives no inputs | inputs |
 //! | the host draws a [choice](crate::Cluster::choices) at once | events that come before the draw |
 //! | the nodes that are down stay down from then on | one that comes back |
@@ -30,7 +30,7 @@ use althing::node::{NodeId, NodeSet};
 use smallvec::SmallVec;
 
 use crate::base::claim::CONTRACT;
-use crate::faults::network::{MAX_NODES, Network};
+use crate::faults::network::MAX_NODES;
 use crate::space::Space;
 use crate::space::behaviour::{CalmCell, CalmTimer, Outcome};
 use crate::space::links::Flight;
@@ -164,22 +164,25 @@ pub(super) fn calm(space: &Space, end: &End) -> impl Iterator<Item = Calm> {
     })
 }
 
-pub(super) fn may_be_down(space: &Space) -> NodeSet {
-    space.nodes().iter().filter(|node| space.behaviour.may_be_down(*node)).collect()
-}
-
-/// Which nodes may run after faults have ended, the largest sets first. One that is in an outage then stays down.
+/// Which nodes may run after faults have ended, the largest sets first. One that has stopped or is in an outage then stays down.
 fn up_sets<'a>(space: &'a Space, cells: &[u32]) -> impl Iterator<Item = NodeSet> + use<'a> {
-    let offline = space.offline(cells);
+    let settings = &space.settings;
+    let crashed = space.offline(cells).union(space.stopped(cells));
+    let others = |nodes: NodeSet| NodeSet::from_bits(space.nodes().bits() & !nodes.bits());
+
     let mut sets: SmallVec<NodeSet, 8> = SmallVec::inline([space.nodes()]);
-    for node in may_be_down(space) {
-        let may_lose_one = |up: &NodeSet| space.nodes().len() - up.len() < space.settings.max_down;
-        let without: SmallVec<_, 8> =
-            sets.iter().copied().filter(may_lose_one).map(|up| up.without(node)).collect();
+    for node in settings.down.nodes() {
+        // The peers of a node that stops learn of it from their broken connections, so it cannot just fall silent.
+        if settings.has_breaks && settings.stops.nodes().contains(node) && !crashed.contains(node) {
+            continue;
+        }
+        let without = sets.iter().map(|up| up.without(node));
+        let without: SmallVec<_, 8> = without.filter(|up| settings.down.allows(others(*up))).collect();
         sets.extend(without);
     }
+
     sets.sort_by_key(|up| std::cmp::Reverse(up.len()));
-    sets.into_iter().filter(move |up| !up.is_empty() && up.intersection(offline).is_empty())
+    sets.into_iter().filter(move |up| !up.is_empty() && up.intersection(crashed).is_empty())
 }
 
 /// The same, each with a node that may be first.
@@ -333,7 +336,7 @@ fn after(space: &Space, mut state: Calm, stimulus: u32) -> Calm {
         return state;
     }
     let sends = outcome.sends.iter().chain(outcome.repeats.iter().copied());
-    let copies = usize::from(copies(space));
+    let copies = usize::from(space.settings.fair_copies);
     for sent in sends.filter(|sent| state.up.contains(space.node_of(*sent))) {
         let place = state.flight.partition_point(|other| *other < sent);
         if state.flight.get(place + copies - 1) != Some(&sent) {
@@ -352,14 +355,6 @@ pub(super) fn has_merged(space: &Space, before: &Calm, stimulus: u32, after: &Ca
     let sent = sends.filter(|sent| before.up.contains(space.node_of(*sent))).count();
     let arrived = usize::from(before.flight.contains(&stimulus));
     !space.is_ordered() && after.flight.len() + arrived < before.flight.len() + sent
-}
-
-/// How many equal messages can be in flight. The default network declares no limit, but the graph needs one.
-pub(super) fn copies(space: &Space) -> u8 {
-    match space.settings.network {
-        Network::Monotone => 2,
-        Network::InFlight => space.settings.copies,
-    }
 }
 
 /// The steps that were taken after faults had ended.

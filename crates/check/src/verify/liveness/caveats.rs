@@ -49,24 +49,20 @@ pub(super) fn liveness_caveats(space: &Space, cut: Option<Cut>) -> Vec<Caveat> {
     caveats
 }
 
-/// A node that may stay down cannot do so within a step unless it can crash.
+/// A node that only [`Liveness::may_be_down`](crate::Liveness::may_be_down) names goes down within a step only if it can crash.
 fn down_between_steps(space: &Space, ends: &[End]) -> Option<Caveat> {
-    let down = calm::may_be_down(space);
+    let settings = &space.settings;
     let is_spared = |node: NodeId| {
         let mut cells = ends.iter().map(|end| end.cells[node.index()]);
-        cells.any(|cell| space.behaviour.life(cell).is_running() && space.is_spared(cell))
+        settings.faults.crashes == 0
+            || cells.any(|cell| space.behaviour.life(cell).is_running() && space.is_spared(cell))
     };
-    let remedy = if down.is_empty() || !space.settings.keeps_messages() {
-        return None;
-    } else if space.settings.faults.crashes == 0 {
-        "crashes(1) lifts this"
-    } else if down.iter().any(is_spared) {
-        "that applies wherever can_crash() spares a node that may_be_down names"
-    } else {
-        return None;
-    };
-    let text = format!("a node goes down only between two steps, and all that it has sent arrives; {remedy}");
-    Some(Caveat::new(CaveatKind::DownBetweenSteps, text))
+    let mut nodes = settings.down.nodes().iter().filter(|node| !settings.stops.nodes().contains(*node));
+
+    let text = "a node of may_be_down goes down only between two steps, and all that it has sent arrives; may_stay_down() \
+                lifts this";
+    (settings.keeps_messages() && nodes.any(is_spared))
+        .then(|| Caveat::new(CaveatKind::DownBetweenSteps, text))
 }
 
 /// The caveats that only the graph shows, without those that are known.
@@ -97,8 +93,8 @@ fn caveats_after_faults(space: &Space, ends: &[End]) -> Vec<Caveat> {
     if space.tables.has_merged_in_calm.load(Ordering::Relaxed) {
         let text = format!(
             "after faults had ended, more equal messages were sent than can be in flight ({}), and the others never \
-             arrived; Network::InFlight with copies() allows more",
-            calm::copies(space)
+             arrived; copies() sets that limit",
+            space.settings.fair_copies
         );
         caveats.push(Caveat::new(CaveatKind::Copies, text));
     }

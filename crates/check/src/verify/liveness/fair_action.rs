@@ -23,9 +23,15 @@ pub(crate) fn apply_fair(space: &Space, state: &State, action: Action) -> Option
         Action::Lose(message) => {
             !space.settings.keeps_messages() && space.is_ordered() && is_next(space, state, message)
         }
-        Action::Duplicate(_) | Action::StepThenCrash(..) | Action::Restart(..) | Action::Cut(_) => false,
+        Action::Restart(..) => final_stops(space, state).any(|stop| stop == action),
+        Action::Duplicate(_) | Action::StepThenCrash(..) | Action::Cut(_) => false,
     };
     if is_possible { space.apply(state, action) } else { None }
+}
+
+/// The actions with which a node goes down when faults end.
+pub(crate) fn final_stops(space: &Space, state: &State) -> impl Iterator<Item = Action> {
+    space.nodes().iter().filter_map(|node| space.final_stop(state, node))
 }
 
 /// This does not call [`Space::enabled`]. That would run steps which the check has never taken, and could change its verdict.

@@ -4,7 +4,10 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::base::limits::{Cut, Progress};
+use crate::space::digests::DIGEST;
+use crate::space::flaw::{DECLARATION, SYMMETRY};
 use crate::trace::Trace;
+use crate::verify::copies::Verdict;
 use crate::verify::report::{Status, collision_caveat, completeness};
 
 /// The result of checking liveness.
@@ -52,6 +55,31 @@ impl LivenessReport {
     /// See [`Report::may_have_collided`](crate::Report::may_have_collided).
     pub fn may_have_collided(&self) -> bool {
         collision_caveat(&self.explored).is_some()
+    }
+
+    /// Reports a flaw as a violated goal. Only the goals that have a counterexample keep their verdict.
+    pub(super) fn blame(&mut self, name: &'static str, trace: Trace) {
+        for goal in self.goals.iter_mut().filter(|goal| goal.trace.is_none()) {
+            goal.status = Status::Unknown;
+        }
+        self.goals.push(GoalReport { name, status: Status::Violated, missing: 0, trace: Some(trace) });
+        self.cut = Some(Cut::Found);
+    }
+}
+
+impl Verdict for LivenessReport {
+    /// A dropped message can be the one that a goal needs, or the one that would undo it.
+    fn needs_all_messages(&self) -> bool {
+        let is_flaw = |goal: &GoalReport| ["Contract", DECLARATION, SYMMETRY, DIGEST].contains(&goal.name);
+        matches!(self.cut, None | Some(Cut::Found)) && !self.goals.iter().any(is_flaw)
+    }
+
+    fn cut(&self) -> Option<Cut> {
+        self.cut
+    }
+
+    fn elapsed(&mut self) -> &mut Duration {
+        &mut self.elapsed
     }
 }
 

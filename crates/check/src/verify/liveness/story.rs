@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use althing::node::NodeSet;
-
 use super::calm::{Breach, Calm, End, Happens, SILENT, TICK};
 use super::graph::Reductions;
 use super::runs::Runs;
@@ -11,6 +9,7 @@ use super::verdict::may_be_tie;
 use super::{LivenessCheck, Miss, apply_fair};
 use crate::base::claim::CONTRACT;
 use crate::base::limits::Limits;
+use crate::faults::network::Network;
 use crate::search::towards::run_to;
 use crate::search::watch::Watcher;
 use crate::space::Space;
@@ -23,9 +22,6 @@ use crate::verify::liveness::{calm, judge_goal};
 /// How many rounds of a cycle it may take until the state repeats. Some things grow at first, such as
 /// the set of messages ever sent.
 const ROUNDS: usize = 8;
-
-/// How many timers of a node that is down may expire in one tick of a story.
-const MAX_DEADLINES: usize = 64;
 
 /// A story may take twice as long as its check has, and this much more, even if that exceeds the time limit.
 const EXTRA_TIME: Duration = Duration::from_secs(2);
@@ -41,7 +37,7 @@ const SMALL_COUNTER: &str = "a counter may be too small: after faults have ended
 
 /// Why a story has no cycle, although its run goes on for ever.
 const OPEN_CYCLE: &str = "the story ends after a few rounds of a cycle: the running nodes repeat their states, but the \
-                          history, the network or a node that is down does not, so a replay cannot confirm the miss";
+                          history or the network does not, so a replay cannot confirm the miss";
 
 impl LivenessCheck<'_> {
     /// Reconstructs a run that misses a goal, or makes it panic, after faults end like this. Under symmetry the nodes
@@ -84,8 +80,7 @@ pub(super) fn tell(
 ) -> Option<Trace> {
     let (name, _) = space.settings.goals[goal];
     let mut cause = end_faults(space, (&mut before, &mut state), graph.state(lasso.start))?;
-    let up = graph.state(lasso.start).up;
-    let mut told = tell_from(space, &mut state, up, &lasso.before, &mut before);
+    let mut told = tell_from(space, &mut state, &lasso.before, &mut before);
     space.rehearse(&before).ok()?;
     cause.extend(space.told_breaks(&before).into_iter().map(|line| format!("\n{line}")));
     if let Some(panic) = panic {
@@ -96,13 +91,13 @@ pub(super) fn tell(
         cause += &format!("\n{UNDECLARED_DURATIONS}");
     }
 
-    // The state before each round, and the number of steps until then. The clock of a node that is down is no part of the
+    // The state before each round, and the number of steps until then. The messages that were ever sent are no part of the
     // cycle, so it may take several rounds until a state repeats.
     let mut rounds = Vec::new();
     // The budgets that timers spend must run out, too.
     for _ in 0..ROUNDS + space.settings.budgets.finite() {
         rounds.push((state.clone(), before.len()));
-        told = told.and_then(|()| tell_from(space, &mut state, up, &lasso.cycle, &mut before));
+        told = told.and_then(|()| tell_from(space, &mut state, &lasso.cycle, &mut before));
         let repeated = rounds.iter().find(|(earlier, steps)| *earlier == state && *steps < before.len());
         if let Some((_, steps)) = repeated.filter(|_| told.is_ok()) {
             let (before, cycle) = before.split_at(*steps);
@@ -112,7 +107,7 @@ pub(super) fn tell(
     }
 
     if let Err(blocked) = told {
-        cause += &format!("\nthe story ends early, because {}", told_obstacle(space, &state, up, blocked));
+        cause += &format!("\nthe story ends early, because {}", told_obstacle(space, &state, blocked));
     } else if lasso.cycle.is_empty() {
         cause += "\nat the end, no message is in flight and no timer is armed";
     } else {
@@ -123,16 +118,8 @@ pub(super) fn tell(
 }
 
 /// Why a trace cannot take this action, although the fair run does.
-fn told_obstacle(space: &Space, state: &State, up: NodeSet, blocked: Action) -> String {
-    let full_links = space.full_links(state, blocked);
-
-    // The fair run drops the messages of a node that is down. A trace cannot, so it would fill a link of any capacity.
-    for (to, from) in &full_links {
-        if let Some(down) = [to, from].into_iter().find(|node| !up.contains(**node)) {
-            return format!("the link from {from} to {to} is full; nothing empties it while {down} is down");
-        }
-    }
-    match full_links.first() {
+fn told_obstacle(space: &Space, state: &State, blocked: Action) -> String {
+    match space.full_links(state, blocked).first() {
         Some((to, from)) => {
             format!("the link from {from} to {to} is full; a larger capacity in ordered_links() shows more")
         }
@@ -208,7 +195,7 @@ fn unfold(
     (start, happens): (&Calm, &[Happens]),
 ) -> Option<(Vec<Action>, String)> {
     let end = end_faults(space, (&mut actions, &mut state), start)?;
-    _ = tell_from(space, &mut state, start.up, happens, &mut actions);
+    _ = tell_from(space, &mut state, happens, &mut actions);
     Some((actions, end))
 }
 
@@ -220,6 +207,14 @@ fn end_faults(
 ) -> Option<String> {
     if state.cut != 0 {
         take(space, state, Action::Heal, before).ok()?;
+    }
+    // A node that is down must miss its deadlines, and the messages to it must not pile up. Otherwise it only has to be idle.
+    if space.settings.is_timed || space.settings.network == Network::InFlight {
+        for node in space.nodes().iter().filter(|node| !start.up.contains(*node)) {
+            if let Some(stop) = space.final_stop(state, node) {
+                take(space, state, stop, before).ok()?;
+            }
+        }
     }
     let text = told_end(space, start, state, before);
     // With ordered links, lost messages would be in the way of later ones.
@@ -264,12 +259,10 @@ fn told_end(space: &Space, start: &Calm, state: &State, before: &[Action]) -> St
 fn tell_from(
     space: &Space,
     state: &mut State,
-    up: NodeSet,
     happens: &[Happens],
     actions: &mut Vec<Action>,
 ) -> Result<(), Action> {
     for stimulus in happens.iter().filter(|happens| **happens != SILENT) {
-        expire_while_down(space, state, up, actions)?;
         if *stimulus == TICK {
             if space.settings.is_timed {
                 take(space, state, Action::Tick, actions)?;
@@ -281,26 +274,10 @@ fn tell_from(
         // A draw is shown even if it changes nothing, because a cycle may consist of nothing else.
         if space.behaviour.sender(*stimulus).is_none() || !space.step(state, *stimulus).is_quiet {
             take(space, state, action, actions)?;
-        } else if space.is_ordered() {
-            // Even a message that changes nothing must make way for the next, unless its link has dropped it as dead.
+        } else if space.settings.network == Network::InFlight {
+            // Even a message that changes nothing must leave such a network, unless it was dropped as dead.
             _ = take(space, state, action, actions);
         }
-    }
-    Ok(())
-}
-
-/// A trace cannot stop the clock of a node that is down. So its deadlines still come, and nobody hears from it.
-fn expire_while_down(
-    space: &Space,
-    state: &mut State,
-    up: NodeSet,
-    actions: &mut Vec<Action>,
-) -> Result<(), Action> {
-    for _ in 0..MAX_DEADLINES {
-        let Some(timer) = space.overdue(state).find(|timer| !up.contains(space.node_of(*timer))) else {
-            break;
-        };
-        take(space, state, Action::Step(timer), actions)?;
     }
     Ok(())
 }

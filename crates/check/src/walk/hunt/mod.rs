@@ -25,11 +25,11 @@ use crate::space::settings::Settings;
 use crate::verify::caveats::{common_caveats, endless_pasts, unchecked};
 use crate::verify::findings::Findings;
 use crate::verify::liveness::sample::{asked_goals, watched_briefly};
-use crate::verify::liveness::untold_miss;
 use crate::verify::liveness::verdict::Verdict;
+use crate::verify::liveness::{search_goals, untold_miss};
 use crate::verify::report::Status;
 use crate::verify::verify_safety;
-use crate::verify::{blamed, declaration, flawed};
+use crate::verify::{blamed, copies, declaration, flawed};
 use crate::walk::search::Sample;
 use crate::walk::violation::misnamed;
 use crate::walk::{Draw, Purpose, Sightings, Violation, Walk};
@@ -64,6 +64,10 @@ struct Hunter {
     /// Whether the first fair run after some walk had no verdict.
     has_long_fair_runs: bool,
     rounds: usize,
+    /// The limit on equal messages for the searches. `None` if the user has stated one, or the network has none.
+    copies: Option<u8>,
+    /// Whether no such limit is enough. Walks need none.
+    has_endless_copies: bool,
     hunt: Hunt,
 }
 
@@ -112,8 +116,13 @@ impl Space {
                     hunter.search(rung);
                     searching += hunter.watcher.elapsed() - start;
                 }
-                None if hunter.hunt.goals.is_empty() => break,
-                None if std::mem::take(&mut may_search_goals) && hunter.search_goals() => break,
+                None if hunter.hunt.goals.is_empty() && !hunter.has_endless_copies => break,
+                None if std::mem::take(&mut may_search_goals)
+                    && !hunter.has_endless_copies
+                    && hunter.search_goals() =>
+                {
+                    break;
+                }
                 None if hunter.hunt.walks >= MIN_WALKS_WITH_GOALS => break,
                 Some(_) | None => hunter.walk(),
             }
@@ -170,6 +179,9 @@ impl Hunter {
             walk_time: Duration::ZERO,
             has_long_fair_runs: false,
             rounds: 0,
+            copies: (space.settings.raises_copies && space.settings.counts_copies())
+                .then(|| copies::first_limit(&space.settings)),
+            has_endless_copies: false,
             space,
             hunt,
         }
@@ -200,8 +212,11 @@ impl Hunter {
         let settings = Settings { breaks_ties: true, ..self.space.settings.clone() };
         let space = self.space.variant(settings, self.space.behaviour.anew());
         let limits = self.limits();
-        let mut findings =
-            space.verify_liveness(&Limits { time: limits.time.map(|left| left / 2), ..limits });
+        let limits = Limits { time: limits.time.map(|left| left / 2), ..limits };
+        let (mut findings, None) = search_goals(&space, &limits, true) else {
+            // No limit on copies is enough, so only the walks can judge the goals.
+            return false;
+        };
         findings.drop_caveats(CaveatKind::InvariantsUnchecked);
         // The check also lists the goals that were not asked for, and anything else that it has found to be wrong.
         let is_wanted = |name| self.hunt.goals.contains(&name) || !space.is_goal(name) && name != DIGEST;
@@ -229,7 +244,13 @@ impl Hunter {
 
     fn at(&self, rung: &[u8]) -> Space {
         let (budgets, faults) = split(rung);
-        self.space.variant(Settings { budgets, faults, ..self.space.settings.clone() }, self.shared.clone())
+        let declared = &self.space.settings;
+        let mut settings = self.copies.map_or_else(|| declared.clone(), |limit| declared.with_copies(limit));
+        if rung != self.ladder.top {
+            // Smaller budgets may not reach the states in which a node can crash.
+            settings.omitted.push(CaveatKind::NoCrash);
+        }
+        self.space.variant(Settings { budgets, faults, ..settings }, self.shared.clone())
     }
 
     fn search(&mut self, rung: Rung) {
@@ -245,6 +266,17 @@ impl Hunter {
         self.occurred.add_search(&findings.coverage);
         let has = |name, status| findings.properties.iter().any(|it| it.name == name && it.status == status);
         self.hunt.unwitnessed.retain(|name| !has(*name, Status::Witnessed));
+        let lacks_copies = self.copies.is_some() && copies::is_too_low(&findings);
+        if lacks_copies && !self.has_endless_copies {
+            match copies::raise(&space, &findings, &self.turn()) {
+                // The rung stays open, so it is searched again.
+                Ok(higher) => {
+                    self.copies = Some(higher);
+                    return;
+                }
+                Err(_) => self.has_endless_copies = true,
+            }
+        }
         // Small budgets may allow no step at all. The walks report any other flaw of the declaration.
         let is_idle = has(DECLARATION, Status::Violated)
             && rung != self.ladder.top
@@ -252,7 +284,7 @@ impl Hunter {
         if is_idle || findings.is_complete() && !findings.is_violated() {
             self.note(common_caveats(&space, &findings.progress, None, &self.watcher));
             self.ladder.complete(rung, time);
-        } else if !findings.is_violated() {
+        } else if !findings.is_violated() || lacks_copies {
             self.ladder.postpone(rung, time);
         } else if findings.properties.iter().all(|it| it.status != Status::Violated || it.name == DIGEST) {
             self.note([Caveat::new(
@@ -371,6 +403,10 @@ impl Hunter {
             (rung.iter().filter(|it| **it > 0).count(), rung.iter().map(|it| u32::from(*it)).sum::<u32>())
         };
         self.ladder.completed.sort_by_key(|rung| Reverse(size(rung)));
+        if !self.has_endless_copies {
+            // No completed search has met its limit.
+            self.copies = None;
+        }
         self.hunt.completed = self.ladder.completed.iter().map(|rung| self.at(rung).scope()).collect();
         self.hunt.progress.elapsed = self.watcher.elapsed();
         if self.hunt.counterexample.is_none()

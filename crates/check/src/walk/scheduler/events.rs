@@ -22,12 +22,12 @@ impl Scheduler<'_, '_> {
         let is_monotone = settings.network == Network::Monotone;
         let up = self.run.up();
         match kind {
-            Kind::Crash | Kind::Restart if left.crashes == 0 => Ok(false),
+            Kind::Crash | Kind::Restart if !self.run.may_crash() => Ok(false),
             Kind::Restart if self.run.can_rewind() && !self.style.has_bursts() && dice.one_in(2) => {
                 self.take(kind, REWIND, None)
             }
             Kind::Restart => {
-                let mortal = self.run.space().nodes().iter().filter(|node| self.run.can_pay_for_crash(*node));
+                let mortal = self.run.space().nodes().iter().filter(|node| self.run.can_crash(*node));
                 self.any(&mortal.collect::<Vec<_>>(), usize::MAX, dice, &mut Self::restart)
             }
             Kind::Crash => self.crash(dice),

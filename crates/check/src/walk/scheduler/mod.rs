@@ -36,6 +36,9 @@ const MAX_IDLE_MOVES: usize = 4;
 /// One in this many runs that may crash before their initial state does so.
 const RUNS_PER_REWIND: usize = 16;
 
+/// If a node may stop for good, it does so within one in this many first steps.
+const FIRST_STEPS_PER_STOP: usize = 4;
+
 /// Why a run ends before its codes do.
 pub(super) enum Halt {
     Alarm,
@@ -104,6 +107,11 @@ impl<'w, 'a> Scheduler<'w, 'a> {
             let dice = &mut Dice::new(code.into());
             if needs_style || dice.one_in(MOVES_PER_PHASE) {
                 self.style = Style::drawn(dice.bits(), nodes);
+                // A stop lasts for the rest of the run, so half of the runs have none. They find the bugs that need all nodes.
+                let can_stop = !self.run.space().settings.stops.is_empty();
+                if can_stop && needs_style && self.run.actions().is_empty() && dice.one_in(2) {
+                    self.run.forbid_stops();
+                }
                 needs_style = false;
                 if self.run.can_rewind() && dice.one_in(RUNS_PER_REWIND) {
                     self.take(Kind::Restart, REWIND, None)?;
@@ -232,13 +240,25 @@ impl<'w, 'a> Scheduler<'w, 'a> {
         };
         let node = self.run.space().node_of(stimulus);
         self.stepped = self.stepped.with(node);
-        if self.crash_in == Some(0) && self.run.can_pay_for_crash(node) {
+        if self.crash_in == Some(0) && self.run.can_crash(node) {
             let crashes = self.run.interruptions(action, source);
             if let Some(crash) = dice.any_of(&crashes) {
                 self.crash_in = None;
                 if self.take(Kind::Crash, crash, source)? {
                     return Ok(true);
                 }
+            }
+        }
+        // The chance falls as the run grows, so that stops come at all depths, and often in the first broadcast.
+        if self.style.has_bursts()
+            && self.run.can_stop(node)
+            && dice.one_in(FIRST_STEPS_PER_STOP + self.run.steps())
+        {
+            let stops = self.run.stops_within(action, source);
+            if let Some(stop) = dice.any_of(&stops)
+                && self.take(Kind::Crash, stop, source)?
+            {
+                return Ok(true);
             }
         }
         self.crash_in = self.crash_in.map(|steps| steps.saturating_sub(1));

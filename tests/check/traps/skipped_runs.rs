@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use althing::NodeSet;
 use althing::observe::{Cause, History, Step};
+use althing::{NodeSet, Op};
 use althing_check::time::Window;
 use althing_check::walk::{Walk, choices};
 use althing_check::{CaveatKind, Model, Space};
@@ -123,6 +123,38 @@ fn a_history_sees_the_events_that_a_node_ignores() {
 fn a_dead_message_that_the_history_would_notice_fails() {
     let cluster = || decider().dead(|_, _, toy| toy.x > 0);
     fails_unless_acknowledged(cluster, CaveatKind::WrongDead, "the history would notice");
+}
+
+/// Whether a message has arrived that nobody has sent.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct Forgery {
+    is_sent: bool,
+    has_happened: bool,
+}
+
+impl History<Toy> for Forgery {
+    fn observe(&mut self, step: &Step<'_, Toy>) {
+        self.is_sent |= step.performed.iter().any(|op| matches!(op, Op::Send { .. }));
+        self.has_happened |= !self.is_sent && matches!(step.cause, Cause::Event(Event::Message { .. }));
+    }
+}
+
+#[test]
+fn a_dead_message_is_not_shown_to_the_history_of_a_run_that_never_sent_it() {
+    let rule: Rule = |toy, event, out| {
+        if matches!(event, Some(Event::Input(()))) && toy.id == n(0) && toy.x == 0 {
+            toy.x = 1;
+            out.send(n(1), 1);
+        }
+    };
+    let cluster = move || {
+        Cluster::<Toy, Forgery>::new(configs(2, rule))
+            .crashes(0)
+            .inputs([()])
+            .dead(|_, _, _| true)
+            .always("NoForgery", |view| !view.history().has_happened)
+    };
+    passes(&Model::of("sender", cluster));
 }
 
 #[test]

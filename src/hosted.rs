@@ -29,6 +29,12 @@ pub trait Hosted: Machine {
         None
     }
 
+    /// The input that says that a long message to this node is still on its way, if the machine wants to know.
+    fn in_transit(node: NodeId) -> Option<Self::Input> {
+        let _ = node;
+        None
+    }
+
     /// The input that makes other nodes take over, before the host stops this one. `None` if nothing is left to do.
     fn hand_over(&self) -> Option<Self::Input> {
         None
@@ -67,6 +73,16 @@ pub trait Hosted: Machine {
     fn is_journalled(_: &Self::Message) -> bool {
         false
     }
+
+    /// Whether this message carries a part of the leader's state, which may be longer than any other message.
+    #[doc(hidden)]
+    fn is_snapshot(_: &Self::Message) -> bool {
+        false
+    }
+
+    /// The variant of the messages that carries a part of the state. Peers may disagree on its type during an upgrade.
+    #[doc(hidden)]
+    const SNAPSHOT_VARIANT: Option<&str> = None;
 
     /// A disk with the state that a later checkpoint would hold, so that the host can test its encoding early.
     #[doc(hidden)]

@@ -48,7 +48,8 @@ pub struct Limits {
     pub write_bytes: u64,
     /// If a follower doesn't acknowledge a part of the state for this many heartbeats, the leader sends that part again. If
     /// the follower hasn't answered those heartbeats either, or has no part yet, the leader no longer delays compaction for
-    /// it. Allow enough heartbeats for one part to arrive. 0 counts as 1.
+    /// it. Allow enough heartbeats for one part to arrive, unless the host reports slow parts with
+    /// [`Input::InTransit`](crate::replicated::Input::InTransit), as `althing-host` does. 0 counts as 1.
     pub patience: u32,
 }
 

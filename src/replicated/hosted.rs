@@ -48,6 +48,10 @@ where
         Some(Input::Unreachable(node))
     }
 
+    fn in_transit(node: NodeId) -> Option<Self::Input> {
+        Some(Input::InTransit(node))
+    }
+
     fn hand_over(&self) -> Option<Self::Input> {
         self.raft.successor(self.raft.membership().all()).map(Input::Transfer)
     }
@@ -64,6 +68,12 @@ where
     fn is_journalled(message: &Self::Message) -> bool {
         matches!(message, Message::Raft(_))
     }
+
+    fn is_snapshot(message: &Self::Message) -> bool {
+        matches!(message, Message::Part { .. })
+    }
+
+    const SNAPSHOT_VARIANT: Option<&str> = Some("part");
 
     fn compacted(&self) -> Self::Durable {
         self.latest().and_then(|state| Disk::restored(state, NodeId::default())).unwrap_or_default()

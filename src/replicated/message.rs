@@ -82,6 +82,9 @@ pub enum Input<I> {
     Transfer(NodeId),
     /// Messages did not reach this server: see [`raft::Input::Unreachable`].
     Unreachable(NodeId),
+    /// A part of the state is still on its way to this server, so the leader's [patience](crate::replicated::Limits::patience)
+    /// begins again. Repeat this input while a long part travels. Otherwise, the leader may replace the state before it arrives.
+    InTransit(NodeId),
 }
 
 impl<I> Input<I> {

@@ -81,6 +81,7 @@ impl<M: Replicable, R: Rules> Machine for Replicated<M, R> {
                 self.send_again(node);
                 self.request(raft::Input::Unreachable(node), out);
             }
+            Event::Input(Input::InTransit(node)) => self.renew_patience(node),
         }
         self.update_seat(out);
         self.shorten_log(out);

@@ -154,6 +154,13 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         }
     }
 
+    /// The host is still carrying a part to this follower, which cannot acknowledge it before its last byte.
+    pub(super) fn renew_patience(&mut self, to: NodeId) {
+        if let Some(sending) = self.sending.get_mut(to) {
+            sending.gets_further();
+        }
+    }
+
     fn progress(&self, node: NodeId) -> Option<&Progress> {
         let mut followers = self.raft.leading()?.followers();
         followers.find(|(follower, _)| *follower == node).map(|(_, progress)| progress)

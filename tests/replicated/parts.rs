@@ -199,6 +199,26 @@ fn a_part_that_is_reported_as_lost_is_sent_with_the_next_heartbeat() {
     assert_eq!(heartbeat(&mut leader), [1]);
 }
 
+#[test]
+fn a_part_in_transit_is_neither_sent_again_nor_replaced() {
+    for is_reported in [false, true] {
+        let mut leader = leader(10, 10);
+        let snapshot = begin(&leader.machine);
+        assert_eq!(heartbeat(&mut leader), [0]);
+
+        let mut sent = Vec::new();
+        for _ in 0..3 * PATIENCE {
+            if is_reported {
+                leader.ask(Input::InTransit(node(1)));
+            }
+            sent.extend(heartbeat(&mut leader));
+            leader.ask(Input::Machine((0..10).map(|key| (key, key)).collect()));
+        }
+        assert_eq!(sent.is_empty(), is_reported);
+        assert_eq!(begin(&leader.machine) == snapshot, is_reported);
+    }
+}
+
 /// Each piece replaces the state, so the follower would have to begin again.
 #[test]
 fn no_state_is_sent_until_the_last_piece_of_a_long_log_is_gone() {

@@ -12,19 +12,23 @@ const CHECKPOINT: &str = ".checkpoint";
 pub(super) const DISK_IDS: &str = "disk-ids";
 /// The name of the file which says that a peer has refused this disk for good.
 pub(super) const REFUSED: &str = "refused";
+/// The name of the file with the addresses that a node has learnt from its peers.
+pub(super) const ADDRESSES: &str = "addresses";
 /// The name of the file that describes the types of the data.
 pub(super) const SCHEMA: &str = "schema";
 /// An empty file that is there for as long as a restore is incomplete.
 pub(super) const RESTORING: &str = "restoring";
 pub(super) const LOCK: &str = "lock";
 /// Patterns for git that match the files in the folder, also while they are unfinished.
-pub(super) const PATTERNS: [&str; 10] = [
+pub(super) const PATTERNS: [&str; 12] = [
     "[0-9]*.journal*",
     "[0-9]*.checkpoint*",
     DISK_IDS,
     "disk-ids.new",
     REFUSED,
     "refused.new",
+    ADDRESSES,
+    "addresses.new",
     SCHEMA,
     "schema.new",
     RESTORING,
@@ -60,17 +64,18 @@ impl Files {
         let is_unfinished = |name: &&String| {
             let name = name.strip_suffix(TEMPORARY);
             name.is_some_and(|name| {
-                [DISK_IDS, REFUSED, SCHEMA].contains(&name)
+                [DISK_IDS, REFUSED, ADDRESSES, SCHEMA].contains(&name)
                     || number(name, SEGMENT).or(number(name, CHECKPOINT)).is_some()
             })
         };
         let unfinished = names.iter().filter(is_unfinished).cloned().collect();
+        let is_identity = |name: &&String| [DISK_IDS, REFUSED, ADDRESSES].contains(&name.as_str());
         Ok(Self {
             segments,
             checkpoints,
             unfinished,
             is_restoring: names.iter().any(|name| name == RESTORING),
-            identity: names.iter().filter(|name| *name == DISK_IDS || *name == REFUSED).cloned().collect(),
+            identity: names.iter().filter(is_identity).cloned().collect(),
         })
     }
 
@@ -81,7 +86,7 @@ impl Files {
         segments.chain(checkpoints).try_for_each(|name| remove(storage, &name))
     }
 
-    /// Removes the disk ids, and their refusal. If they outlived their journal, an empty one would pass for it.
+    /// Removes the disk ids, their refusal and the learnt addresses. If they outlived their journal, an empty one would pass for it.
     pub(super) fn remove_disk_ids(&self, storage: &impl Storage) -> Result<(), Error> {
         self.identity.iter().try_for_each(|name| remove(storage, name))
     }

@@ -7,6 +7,7 @@
 use std::cell::Cell;
 use std::fmt;
 
+use serde::Serialize;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Visitor};
 
 use super::MAX_MESSAGE;
@@ -39,14 +40,30 @@ pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Undecodable
     decode_within(bytes, MEMORY)
 }
 
+/// Like [`decode`], for a leader's state. Its sender holds it in memory, so the receiver needs no limit on that.
+pub(super) fn decode_trusted<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Undecodable> {
+    decode_within(bytes, usize::MAX)
+}
+
+/// Whether a value has more levels than this, counted as the decoder counts them.
+pub(crate) fn is_deeper_than<T: Serialize + DeserializeOwned>(value: &T, depth: u8) -> bool {
+    // Whoever sends or stores the value reports its other faults.
+    let Ok(bytes) = postcard::to_vec(value) else { return false };
+    decode_limited::<T>(&bytes, MEMORY, depth).is_err_and(|error| error == Undecodable::TooDeep)
+}
+
 /// Like [`decode`], with any limit on the memory.
 fn decode_within<T: DeserializeOwned>(bytes: &[u8], memory: usize) -> Result<T, Undecodable> {
+    decode_limited(bytes, memory, DEPTH)
+}
+
+fn decode_limited<T: DeserializeOwned>(bytes: &[u8], memory: usize, depth: u8) -> Result<T, Undecodable> {
     let budget = Budget { memory: Cell::new(memory), exceeded: Cell::new(None) };
     let undecodable =
         |error| budget.exceeded.take().unwrap_or_else(|| Undecodable::Type(EncodingError::of_decoder(error)));
 
     let mut decoder = postcard::Deserializer::from_bytes(bytes);
-    let guarded = Guarded { inner: &mut decoder, budget: &budget, depth: DEPTH };
+    let guarded = Guarded { inner: &mut decoder, budget: &budget, depth };
     let value = T::deserialize(guarded).map_err(undecodable)?;
 
     match decoder.finalize().map_err(undecodable)? {

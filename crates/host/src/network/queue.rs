@@ -42,6 +42,19 @@ impl Queue {
     where
         T: Value + Serialize + DeserializeOwned,
     {
+        self.push_within(MAX_MESSAGE, message, reads_back)
+    }
+
+    /// Like [`Queue::push`], with a lower limit on the message's length.
+    pub(super) fn push_within<T>(
+        &self,
+        limit: usize,
+        message: &T,
+        reads_back: bool,
+    ) -> Result<bool, SendError>
+    where
+        T: Value + Serialize + DeserializeOwned,
+    {
         let mut waiting = self.lock();
         if waiting.closed || waiting.messages >= MAX_WAITING {
             return Ok(false);
@@ -49,7 +62,7 @@ impl Queue {
         let start = waiting.end;
         waiting.bytes.truncate(start);
         waiting.bytes.extend([0; HEAD]);
-        let room = Room { end: start + HEAD + MAX_MESSAGE, bytes: &mut waiting.bytes };
+        let room = Room { end: start + HEAD + limit, bytes: &mut waiting.bytes };
         postcard::serialize_with_flavor(message, room).map_err(|error| match error {
             SerializerError::PushError(BufferFull) => SendError::TooLarge,
             error => SendError::Encode(EncodingError::of_encoder(error)),

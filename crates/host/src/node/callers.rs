@@ -119,7 +119,7 @@ impl<M: Runnable> Callers<M> {
     /// Takes what another node says about requests.
     pub(super) fn receive(&mut self, from: NodeId, packet: PacketOf<M>, network: &Network<PacketOf<M>>) {
         match packet {
-            Packet::Message(_) | Packet::Operate(..) | Packet::Outcome(..) => {}
+            Packet::Message(_) | Packet::Operate(..) | Packet::Outcome(..) | Packet::Directory(_) => {}
             Packet::Ask(number, request) if self.waiting.len() < MOST && !self.is_closed => {
                 self.add(request, Caller::There(from, number));
             }

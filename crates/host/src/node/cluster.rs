@@ -74,14 +74,13 @@ impl<M: Runnable> Node<M> {
     /// What stands in the way. If [it may pass](Obstacle::may_pass), this has waited for at least two seconds.
     pub async fn change_members(&self, change: Change) -> Result<(), Obstacle> {
         let until = Instant::now() + PATIENCE;
-        while let Some((new, other)) = self.find_apart(change).await {
-            if Instant::now() >= until {
-                return Err(Obstacle::Apart(new, other));
-            }
-            sleep(PAUSE).await;
-        }
         loop {
-            let obstacle = match self.take_step(change).await {
+            // The new node may connect at any moment, so each step needs its own look.
+            let step = match self.find_apart(change).await {
+                Some((new, other)) => Err(Obstacle::Apart(new, other)),
+                None => self.take_step(change).await,
+            };
+            let obstacle = match step {
                 Ok(true) => return Ok(()),
                 Ok(false) => Obstacle::UnderWay,
                 Err(obstacle) => obstacle,
@@ -96,14 +95,19 @@ impl<M: Runnable> Node<M> {
     /// A new node and a remaining voter that are both up, but not connected. They could not elect each other.
     async fn find_apart(&self, change: Change) -> Option<(NodeId, NodeId)> {
         let (new, all) = (change.add?, self.ask_all(PATIENCE / 10).await.ok()?);
-        let joins = all.get(&new)?.as_ref()?;
         let (_, latest) = Status::latest(&all)?;
+        if !latest.connected.contains(new) {
+            return None; // The leader refuses it as unreachable.
+        }
+
+        // The node that asks may reach neither of the two, so the word of one is enough.
+        let status = |node: NodeId| all.get(&node).and_then(Option::as_ref);
+        let misses = |from, to| status(from).is_some_and(|status| !status.connected.contains(to));
+        let is_up = |node| status(node).is_some() || latest.connected.contains(node);
+
         let mut others =
             latest.machine.voters.iter().filter(|node| *node != new && Some(*node) != change.remove);
-        let other = others.find(|node| match all.get(node) {
-            Some(Some(other)) => !joins.connected.contains(*node) || !other.connected.contains(new),
-            _ => false,
-        });
+        let other = others.find(|&voter| is_up(voter) && (misses(voter, new) || misses(new, voter)));
         other.map(|other| (new, other))
     }
 

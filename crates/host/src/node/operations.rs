@@ -14,6 +14,7 @@ const MOST: usize = 1 << 10;
 
 /// The state of a node.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Status {
     /// The machine, as this node sees it.
     pub machine: hosted::Status,
@@ -33,6 +34,8 @@ pub struct Status {
     pub up_for: Duration,
     /// How long it has known the current leader.
     pub led_for: Duration,
+    /// The running servers that it refuses [because of their versions or types](super#upgrades), each with the reason.
+    pub refused: BTreeMap<NodeId, String>,
 }
 
 impl Status {

@@ -2,6 +2,7 @@ use althing::hosted::Hosted;
 use serde::{Deserialize, Serialize};
 
 use super::operations::{Operation, Outcome};
+use crate::network::Directory;
 
 /// What nodes send each other: the messages of their machines, and the requests of their callers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -19,6 +20,8 @@ pub(super) enum Packet<T, Q, A> {
     Operate(u64, Operation),
     /// The answer to the question with this number.
     Outcome(u64, Outcome),
+    /// What the sender knows about other nodes.
+    Directory(Directory),
 }
 
 pub(super) type PacketOf<M> =

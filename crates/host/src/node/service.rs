@@ -1,5 +1,6 @@
 //! The layer of a node: requests, operators, and the handover before a shutdown.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use althing::hosted::{self, Obstacle, Report};
@@ -10,13 +11,16 @@ use tokio::time::Instant;
 use super::callers::Callers;
 use super::error::AskError;
 use super::founding::Founding;
+use super::gossip::Gossip;
 use super::operations::{Operation, Operators, Outcome, Status};
 use super::order::Order;
 use super::packet::{Packet, PacketOf};
 use super::read_only::ReadOnly;
 use super::runnable::Runnable;
+use crate::journal::storage::Storage;
+use crate::journal::{self, DiskIdFile};
 use crate::log;
-use crate::network::Incoming;
+use crate::network::{Compatibility, Incoming, Network};
 use crate::runner::{self, Layer, TIME_SLICE};
 
 /// How long a node may take to stop. Until then, it waits for answers, and a leader for another node to take over.
@@ -31,6 +35,9 @@ const ELECTION_GRACE: Duration = Duration::from_millis(100);
 
 /// How long a founder's timers are put off at a time, while it awaits its peers.
 const FOUNDING_PAUSE: Duration = Duration::from_millis(50);
+
+/// How often a node gossips, and tells its machine which snapshots are still on their way.
+const TICK: Duration = Duration::from_millis(100);
 
 type Core<M> = runner::Core<M, PacketOf<M>>;
 
@@ -55,6 +62,10 @@ pub(super) struct Service<M: Runnable> {
     was_slow: bool,
     has_backlog: bool,
     founding: Founding,
+    compatibility: Arc<Compatibility>,
+    /// `Some` once the network has started.
+    gossip: Option<Gossip>,
+    next_tick: Instant,
     /// `Some` once the folder was deleted.
     read_only: Option<ReadOnly<M>>,
     pub(super) backup_command: Option<String>,
@@ -82,6 +93,23 @@ impl<M: Runnable> Layer<M> for Service<M> {
         }
     }
 
+    fn compatibility(&self) -> Option<Arc<Compatibility>> {
+        Some(self.compatibility.clone())
+    }
+
+    fn open_files(
+        &mut self,
+        file: DiskIdFile<impl Storage>,
+        network: &Network<PacketOf<M>>,
+    ) -> Result<(), journal::Error> {
+        self.gossip = Some(Gossip::start(file, network)?);
+        Ok(())
+    }
+
+    fn is_snapshot(message: &M::Message) -> bool {
+        M::is_snapshot(message)
+    }
+
     fn is_journalled(message: &M::Message) -> bool {
         M::is_journalled(message)
     }
@@ -107,9 +135,19 @@ impl<M: Runnable> Layer<M> for Service<M> {
             Incoming::Message { message: Packet::Outcome(number, outcome), .. } => {
                 self.operators.hear(number, outcome);
             }
+            Incoming::Message { message: Packet::Directory(directory), .. } => {
+                core.network.learn_addresses(&directory);
+                // After a restart, a founder counts each peer whose disk it has stored as met, so it must meet them itself.
+                if !self.founding.holds_back() {
+                    core.network.learn_disks(directory);
+                }
+            }
             Incoming::Message { from, message } => self.callers.receive(from, message, &core.network),
             Incoming::Unreachable(node) => {
                 self.callers.lose_peer(node, &core.network);
+                if let Some(gossip) = &mut self.gossip {
+                    gossip.lose_peer(node);
+                }
                 if let Some(input) = M::unreachable(node) {
                     core.step(Event::Input(input));
                 }
@@ -153,6 +191,10 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     fn close_batch(&mut self, core: &mut Core<M>) {
         self.callers.look(&core.network);
+        if self.next_tick <= Instant::now() {
+            self.tick(core);
+        }
+
         let began = Instant::now();
         loop {
             let mut left = Some(if self.was_slow { Duration::ZERO } else { TIME_SLICE });
@@ -192,6 +234,9 @@ impl<M: Runnable> Layer<M> for Service<M> {
             Report::Leader(leader) => {
                 self.operators.leader_changed = Instant::now();
                 self.callers.follow(leader);
+                if let Some(leader) = leader {
+                    core.network.accept_snapshots_from(leader, core.background);
+                }
                 self.reported = Some(leader);
                 self.hand_over = None;
                 self.awaits_winner_until = leader.is_none().then(|| Instant::now() + ELECTION_GRACE);
@@ -256,7 +301,8 @@ impl<M: Runnable> Layer<M> for Service<M> {
     }
 
     fn wake_at(&self) -> Option<Instant> {
-        self.callers.next().into_iter().chain(self.stop_by.and(self.awaits_winner_until)).min()
+        let times = [Some(self.next_tick), self.callers.next(), self.stop_by.and(self.awaits_winner_until)];
+        times.into_iter().flatten().min()
     }
 
     fn stop_by(&self) -> Option<Instant> {
@@ -279,6 +325,7 @@ impl<M: Runnable> Service<M> {
         operators: Operators,
         leaders: watch::Sender<hosted::Status>,
         peers: NodeSet,
+        compatibility: Compatibility,
     ) -> Self {
         Self {
             callers,
@@ -294,6 +341,9 @@ impl<M: Runnable> Service<M> {
             was_slow: false,
             has_backlog: false,
             founding: Founding::Undecided { peers, met: NodeSet::EMPTY },
+            compatibility: Arc::new(compatibility),
+            gossip: None,
+            next_tick: Instant::now(),
             read_only: None,
             backup_command: None,
         }
@@ -305,6 +355,27 @@ impl<M: Runnable> Service<M> {
         }
     }
 
+    fn tick(&mut self, core: &mut Core<M>) {
+        self.next_tick = Instant::now() + TICK;
+        self.gossip(core);
+
+        let status = core.machine.status();
+        for member in status.voters.union(status.learners) {
+            if core.network.is_in_transit(member)
+                && let Some(input) = M::in_transit(member)
+            {
+                core.step(Event::Input(input));
+            }
+        }
+    }
+
+    fn gossip(&mut self, core: &Core<M>) {
+        let status = core.machine.status();
+        if let Some(gossip) = &mut self.gossip {
+            gossip.update::<M>(status.voters.union(status.learners), &core.network);
+        }
+    }
+
     fn operate(&mut self, operation: Operation, core: &mut Core<M>) -> Outcome {
         let connected = core.network.connected();
         match operation {
@@ -313,10 +384,13 @@ impl<M: Runnable> Service<M> {
                 connected,
                 waiting: self.callers.waiting(),
                 unsent: core.network.unsent(),
+                refused: self.compatibility.refusals(),
                 ..Status::default()
             })),
             Operation::Change(_) if self.read_only.is_some() => Outcome::Change(Err(Obstacle::NoLeader)),
             Operation::Change(change) => {
+                // A new server thus knows all used numbers before its first log entry, however soon the others leave.
+                self.gossip(core);
                 Outcome::Change(core.machine.change(change, connected).map(|step| {
                     let is_complete = step.is_none();
                     if let Some(input) = step {

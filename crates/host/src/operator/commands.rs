@@ -182,7 +182,7 @@ pub fn print_status(members: &[Member], json: bool) -> Result<(), Error> {
     let programs = members.iter().filter_map(|member| Some(member.state.as_ref()?.program.len()));
     let width = programs.fold(10, usize::max).min(80);
     print(&format!("server  role      term    commit  behind      up  {:width$}  connected to", "program"))?;
-    for Member { server, role, state } in members {
+    for Member { server, role, state, .. } in members {
         let role = format!("{role:?}").to_lowercase();
         let Some(state) = state else {
             print(&format!("{server:>6}  {role:8}  does not answer"))?;
@@ -195,6 +195,9 @@ pub fn print_status(members: &[Member], json: bool) -> Result<(), Error> {
         print(&format!(
             "{server:>6}  {role:8} {term:>5} {commit:>9} {behind:>7} {up:>7}  {program:width$}  {connected}"
         ))?;
+    }
+    for problem in members.iter().filter_map(|member| member.problem.as_deref()) {
+        print(&format!("Problem: {}.", escaped(problem)))?;
     }
     print(&verdict(members)?)
 }
@@ -212,7 +215,8 @@ fn verdict(members: &[Member]) -> Result<String, Error> {
         up.iter().find(|member| member.role == Role::Leader).and_then(|member| member.state.as_ref());
     let leader = leader.ok_or_else(|| Error::NotServing("there is no leader at the moment".into()))?;
     let led = duration(leader.led_seconds);
-    Ok(match count - needed {
+    let keeping_up = up.iter().filter(|member| member.problem.is_none()).count();
+    Ok(match keeping_up.saturating_sub(needed) {
         0 => format!("It serves, with the same leader for {led}, but cannot lose another server."),
         spare => format!("It serves, with the same leader for {led}, and can lose {spare} more."),
     })

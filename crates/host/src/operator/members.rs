@@ -2,18 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use althing::{NodeId, hosted};
+use althing::{NodeId, NodeSet, hosted};
 use serde::{Deserialize, Serialize};
 
 use crate::node::Status;
 
 /// A server, as `status --json` shows it.
 #[derive(Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Member {
     /// Its number.
     pub server: u32,
     /// Its role, as the latest leader sees it.
     pub role: Role,
+    /// Why a running server adds nothing to the cluster's fault tolerance: it does not keep up, or its peers refuse it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub problem: Option<String>,
     /// `None` if the server does not answer.
     #[serde(flatten)]
     pub state: Option<State>,
@@ -83,7 +87,18 @@ pub(super) fn latest(all: &BTreeMap<NodeId, Option<Status>>) -> hosted::Status {
     Status::latest(all).map(|(_, status)| status.machine).unwrap_or_default()
 }
 
-pub(super) fn describe(all: BTreeMap<NodeId, Option<Status>>) -> Vec<Member> {
+/// The servers that any of these refuses, each with one reason.
+pub(super) fn refusals(all: &BTreeMap<NodeId, Option<Status>>) -> BTreeMap<NodeId, String> {
+    all.values().flatten().flat_map(|status| status.refused.clone()).collect()
+}
+
+/// `lagging` are the members that answer, but do not keep up.
+pub(super) fn describe(mut all: BTreeMap<NodeId, Option<Status>>, lagging: NodeSet) -> Vec<Member> {
+    let refusals = refusals(&all);
+    for refused in refusals.keys() {
+        all.entry(*refused).or_default();
+    }
+
     let hosted::Status { voters, learners, leader, .. } = latest(&all);
     let committed = all.values().flatten().map(|status| status.machine.commit).max().unwrap_or(0);
     let member = |(id, status): (NodeId, Option<Status>)| {
@@ -93,7 +108,15 @@ pub(super) fn describe(all: BTreeMap<NodeId, Option<Status>>) -> Vec<Member> {
             _ if learners.contains(id) => Role::Learner,
             _ => Role::Stranger,
         };
-        Member { server: id.get(), role, state: status.map(|status| State::new(status, committed)) }
+        let problem = match status {
+            None => refusals.get(&id).cloned(),
+            Some(_) if lagging.contains(id) => Some(format!(
+                "server {} does not keep up with the leader. If that lasts, look for the cause in the logs of both",
+                id.get()
+            )),
+            Some(_) => None,
+        };
+        Member { server: id.get(), role, problem, state: status.map(|status| State::new(status, committed)) }
     };
     all.into_iter().map(member).collect()
 }

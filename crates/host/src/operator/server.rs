@@ -1,19 +1,21 @@
 //! What a running server does for an operator.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use althing::hosted::{self, Change, Hosted, Obstacle};
 use althing::replicated::{Replicable, Replicated, Rules};
+use althing::{NodeId, NodeSet};
 use tokio::sync::Semaphore;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::backup_file::{Backup, Header};
 use super::error::Error;
 use super::members::{self, Member, Progress};
 use super::program::{FOUNDERS, Program, quoted};
 use crate::monitoring::Measured;
-use crate::node::{self, Node, Portable, Runnable};
+use crate::node::{self, Node, Portable, Runnable, Status};
 
 /// A healthy server answers and catches up within this time.
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(1);
@@ -66,7 +68,15 @@ impl<M: Runnable> Operator<M> {
     /// # Errors
     /// Why the server is not healthy.
     pub async fn health(&self) -> Result<(), Error> {
-        let leader = self.catch_up(HEALTH_TIMEOUT).await?;
+        let leader = match self.catch_up(HEALTH_TIMEOUT).await {
+            Ok(leader) => leader,
+            Err(error) => {
+                let Some((_, reason)) = self.node.status().await?.refused.pop_first() else {
+                    return Err(error);
+                };
+                return Err(Error::Unavailable(format!("{error}, and {reason}")));
+            }
+        };
         if !leader.voters.union(leader.learners).contains(self.node.id()) {
             return Err(Error::Unavailable("this server is not a member".into()));
         }
@@ -122,7 +132,41 @@ impl<M: Runnable> Operator<M> {
     /// # Errors
     /// If the node has stopped.
     pub async fn members(&self) -> Result<Vec<Member>, Error> {
-        Ok(members::describe(self.node.cluster().await?))
+        let all = self.node.cluster().await?;
+        let lagging = self.lagging(&all).await;
+        Ok(members::describe(all, lagging))
+    }
+
+    /// The members that answer, but do not get the entries that are committed now in time. Under load, every follower lags a little, so one
+    /// look cannot tell.
+    async fn lagging(&self, all: &BTreeMap<NodeId, Option<Status>>) -> NodeSet {
+        let latest = members::latest(all);
+        if latest.leader.is_none() {
+            return NodeSet::EMPTY;
+        }
+
+        let is_behind = |status: &Status| status.machine.commit < latest.commit;
+        let members = latest.voters.union(latest.learners).iter();
+        let mut lagging: NodeSet = members
+            .filter(|id| all.get(id).is_some_and(|status| status.as_ref().is_some_and(is_behind)))
+            .collect();
+
+        let catch_up = async {
+            while !lagging.is_empty() {
+                // Followers hear of a commit with the leader's next message, and the probe makes it send one.
+                let _ = self.node.ask(self.probe.clone()).await;
+                for id in lagging {
+                    if let Ok(Some(status)) = self.node.status_of(id).await
+                        && !is_behind(&status)
+                    {
+                        lagging = lagging.without(id);
+                    }
+                }
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        let _ = timeout(HEALTH_TIMEOUT, catch_up).await;
+        lagging
     }
 
     /// Adds, removes or replaces a server. Repeat this until it is complete.
@@ -149,15 +193,23 @@ impl<M: Runnable> Operator<M> {
                 )
             }
             Obstacle::Unreachable(new) => format!("{obstacle}. {}", self.how_to_start(new, change).await),
-            Obstacle::Apart(..) => format!("{obstacle}. List both in the --peers of one of them"),
+            Obstacle::Apart(..) => {
+                format!(
+                    "{obstacle}. Check their addresses in --peers and the network between them, and repeat this"
+                )
+            }
             Obstacle::Alone | Obstacle::NotAMember(_) | Obstacle::LastVoter(_) => obstacle.to_string(),
             Obstacle::NoMajority { .. } => format!("{obstacle}. Perhaps replace a server that is down"),
         }))
     }
 
     /// Says how to start a server that is to become a member.
-    async fn how_to_start(&self, new: althing::NodeId, change: Change) -> String {
+    async fn how_to_start(&self, new: NodeId, change: Change) -> String {
         let all = self.node.cluster().await.unwrap_or_default();
+        if let Some(reason) = members::refusals(&all).remove(&new) {
+            return format!("It runs, but {reason}");
+        }
+
         let hosted::Status { voters, learners, .. } = members::latest(&all);
         let address =
             |id| all.get(&id).and_then(|status| status.as_ref()?.address.as_deref()).unwrap_or("ADDRESS");

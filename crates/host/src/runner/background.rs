@@ -2,7 +2,7 @@ use std::thread;
 
 use tokio::sync::oneshot;
 
-/// Who writes checkpoints.
+/// Who does slow work: writing checkpoints, and encoding and decoding long snapshots.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Background {
     /// A new thread.

@@ -20,8 +20,8 @@ pub struct Config<M: Machine> {
     /// Determines all random choices. Two runs of a node should not have the same.
     pub seed: u64,
     /// The version of the machine's types. A journal of another version is refused, unless
-    /// [`Node::start_migrating`](crate::node::Node::start_migrating) is told how to read it. A replica also refuses
-    /// snapshots of another version.
+    /// [`Node::start_migrating`](crate::node::Node::start_migrating) is told how to read it. A node also
+    /// [refuses peers of another version](crate::node#upgrades).
     pub version: u32,
     /// Records what the machine sees and does, so that an audit can judge it afterwards.
     pub recorder: Option<Recorder<M>>,

@@ -95,10 +95,11 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
         let guests = layer.guests().map(|guests| (guests, known[&id].id));
         let refusals = opened.journal.disk_id_file();
         let store_refusal = Box::new(move |refusal| refusals.write_refusal(refusal));
-        let (disks, alarms) =
-            Admission::new(id, trust, known, Box::new(move |ids| file.write(ids)), store_refusal);
+        let store = Box::new(move |ids: &Folders| file.write(ids));
+        let (disks, alarms) = Admission::new(id, trust, known, store, store_refusal, layer.compatibility());
         let (network, inbox) =
             Network::start_with_disks(sockets, network, Some(disks.into()), guests).await?;
+        layer.open_files(opened.journal.disk_id_file(), &network)?;
         let (orders, received) = mpsc::channel(ORDERS);
         let (end, ended) = watch::channel(None);
         let handle = Handle { orders, address: network.address(), ended: Ending(ended) };
@@ -108,7 +109,7 @@ impl<M: Serializable, L: Layer<M>> Launch<M, L> {
             let recorder = recorder.map(|recorder| recorder.of(id, program));
             let machine = Recorded::restart(recorder, machine, opened.state, &mut out);
             let driver =
-                Driver::new(Core { machine, network, timers, out }, layer, opened.journal, background);
+                Driver::new(Core { machine, network, background, timers, out }, layer, opened.journal);
             let result = driver.run(inbox, received, alarms).await;
             match &result {
                 // The error's advice is for a replicated service. An election has its own.

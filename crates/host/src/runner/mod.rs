@@ -21,6 +21,7 @@ use tokio::sync::oneshot;
 use crate::journal::Migrations;
 use crate::journal::storage::Storage;
 use crate::network::Sockets;
+pub(crate) use background::Background;
 pub use config::Config;
 #[cfg(any(feature = "election", feature = "jobs"))]
 pub(crate) use direct::Observer;

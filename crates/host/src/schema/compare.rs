@@ -37,6 +37,15 @@ pub(super) fn first_change(stored: &Schema, found: &Schema) -> Option<String> {
     Some(text)
 }
 
+/// Describes the first difference that makes two programs misread each other's values. Both schemas must be explored ones.
+pub(super) fn first_difference(theirs: &Schema, ours: &Schema) -> Option<String> {
+    let mut comparison = Comparison { stored: theirs, found: ours, agreed: BTreeSet::new() };
+    let change = comparison.any_pair(&[Schema::ROOTS], &[Schema::ROOTS]).err()?;
+
+    let (Change::Unplaced(text) | Change::Placed(text)) = change;
+    Some(text)
+}
+
 impl Comparison<'_> {
     /// Succeeds if a stored type agrees with a found one, or if nothing has occurred on one side.
     fn any_pair(&mut self, stored: &[TypeIndex], found: &[TypeIndex]) -> Result<(), Change> {
@@ -63,11 +72,8 @@ impl Comparison<'_> {
 
         let has_names = matches!(new.key.shape, Shape::Struct(_) | Shape::Enum);
         for (position, (before, now)) in old.members.iter().zip(&new.members).enumerate() {
-            // No stored value has this variant, so it may change.
-            if now.types.is_empty() {
-                continue;
-            }
-
+            // This includes variants that no stored value has: serde lists aliases among the names, so a name can stand after
+            // the position of its values.
             if has_moved(old, new, position) || has_moved(new, old, position) {
                 let text =
                     format!("in {}, `{}` has taken the place of `{}`", new.key.name, now.name, before.name);

@@ -3,16 +3,22 @@
 //! `postcard` stores neither names nor types. But the host decodes all that it stores, to test the encoding, and `trace` notes
 //! each type that this decoder is asked for. So a [`Schema`] covers all that was written, and needs no sample values. A later
 //! program traces its own decoder while it reads the data, and `compare` finds the first difference.
+//!
+//! Peers must compare their types before any value exists. For them, `explore` leads the same decoder through every variant.
 
 mod compare;
+mod explore;
+mod guide;
 mod trace;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::EncodingError;
+pub(crate) use explore::explore;
 
 /// The types that have occurred in some data, and which of them has occurred inside which.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -129,6 +135,31 @@ impl Schema {
         T: DeserializeOwned + PartialEq,
     {
         trace::decode::<T>(self, root, bytes).is_ok_and(|(read, rest)| rest.is_empty() && read == *value)
+    }
+
+    /// Describes the first difference that would make this program and a peer misread each other.
+    pub(crate) fn difference_from(&self, peer: &Self) -> Option<String> {
+        compare::first_difference(peer, self)
+    }
+
+    /// Forgets what a variant contains, so that any type agrees with it.
+    pub(crate) fn forget_variant(&mut self, enum_name: &str, variant: &str) {
+        let enums = self.types.iter_mut().filter(|known| known.key.name == enum_name);
+        for known in enums.filter(|known| known.key.shape == Shape::Enum) {
+            for member in known.members.iter_mut().filter(|member| member.name == variant) {
+                member.types.clear();
+            }
+        }
+    }
+
+    /// Whether no value has more than this many levels. That is false for every recursive type.
+    pub(crate) fn is_shallower_than(&self, levels: usize) -> bool {
+        let mut level = BTreeSet::from([Self::ROOTS]);
+        for _ in 0..levels {
+            let members = level.iter().flat_map(|index| &self.types[index.0].members);
+            level = members.flat_map(|member| member.types.iter().copied()).collect();
+        }
+        level.is_empty()
     }
 
     /// Adds another schema that this program has traced.

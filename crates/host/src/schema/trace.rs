@@ -18,11 +18,20 @@ pub(super) fn decode<'a, T: DeserializeOwned>(
     root: Root,
     bytes: &'a [u8],
 ) -> Result<(T, &'a [u8]), EncodingError> {
-    let place = Place { owner: Schema::ROOTS, member: root as usize };
     let mut decoder = postcard::Deserializer::from_bytes(bytes);
-    let seed = Traced { inner: PhantomData::<T>, schema, place, values: Values::TupleFields };
-    let value = seed.deserialize(&mut decoder).map_err(EncodingError::of_decoder)?;
+    let value = decode_from(schema, root, &mut decoder).map_err(EncodingError::of_decoder)?;
     Ok((value, decoder.finalize().map_err(EncodingError::of_decoder)?))
+}
+
+/// Decodes a value with any decoder that calls visitors as `postcard`'s does.
+#[inline]
+pub(super) fn decode_from<'de, T: DeserializeOwned, D: Deserializer<'de>>(
+    schema: &mut Schema,
+    root: Root,
+    decoder: D,
+) -> Result<T, D::Error> {
+    let place = Place { owner: Schema::ROOTS, member: root as usize };
+    Traced { inner: PhantomData::<T>, schema, place, values: Values::TupleFields }.deserialize(decoder)
 }
 
 /// Any of the objects that serde passes around while it decodes a value. It wraps those that it hands on.
@@ -312,19 +321,27 @@ impl<'de, A: SeqAccess<'de>> SeqAccess<'de> for Traced<'_, A> {
     }
 }
 
-/// The keys are member 0 of a map, and the values member 1.
+/// The keys are member 0 of a map, and the values member 1. Only a [guide](super::guide) presents a struct as a map, whose keys
+/// are the positions of the fields.
 impl<'de, A: MapAccess<'de>> MapAccess<'de> for Traced<'_, A> {
     type Error = A::Error;
 
     #[inline]
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, A::Error> {
+        if self.values == Values::StructFields {
+            let Some(position) = self.inner.next_key::<u64>()? else { return Ok(None) };
+            self.place.member = position as usize;
+            return seed.deserialize(position.into_deserializer()).map(Some);
+        }
+
         let place = Place { member: 0, ..self.place };
         self.inner.next_key_seed(Traced { inner: seed, schema: self.schema, place, values: Values::Elements })
     }
 
     #[inline]
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, A::Error> {
-        let place = Place { member: 1, ..self.place };
+        let member = if self.values == Values::StructFields { self.place.member } else { 1 };
+        let place = Place { member, ..self.place };
         self.inner.next_value_seed(Traced {
             inner: seed,
             schema: self.schema,

@@ -29,6 +29,9 @@ stored! {
     enum WithoutDeposit { Withdraw(u64), Close }
     enum Signed { Deposit(i64), Withdraw(i64), Close }
 
+    enum Aliased { #[serde(alias = "Credit")] Deposit(u64), Withdraw(u64) }
+    enum AliasedWithRefund { #[serde(alias = "Credit")] Deposit(u64), Refund(u64), Withdraw(u64) }
+
     struct Transfer { payer: String, payee: String, amount: u64 }
     struct Swapped { payee: String, payer: String, amount: u64 }
     struct Payment { from: Box<str>, to: String, sum: Cents }
@@ -117,17 +120,20 @@ fn transfer() -> Transfer {
 }
 
 #[test]
-fn an_inserted_variant_is_refused_exactly_if_the_data_would_be_misread() {
+fn an_inserted_variant_is_refused_whichever_variants_the_data_has() {
     for choice in 0..27 {
         let writes = [1, 3, 9].map(|digit| ENTRIES[choice / digit % 3].clone());
-        if choice == 0 {
-            assert_reads_as(&writes, &[const { WithFee::Deposit(100) }; 3]);
-        } else {
-            assert_refused::<_, WithFee>(&writes, "types::WithFee, `");
-        }
+        assert_refused::<_, WithFee>(&writes, "types::WithFee, `");
     }
     assert_refused::<_, WithFee>(&ENTRIES, "`Fee` has taken the place of `Withdraw`");
     assert_refused::<_, WithoutDeposit>(&ENTRIES, "`Withdraw` has taken the place of `Deposit`");
+}
+
+#[test]
+fn an_alias_hides_no_inserted_variant() {
+    let writes = [Aliased::Deposit(100), Aliased::Withdraw(30)];
+    assert_refused::<_, AliasedWithRefund>(&writes, "`Refund` has taken the place of `Withdraw`");
+    assert_reads_as(&writes, &writes);
 }
 
 #[test]

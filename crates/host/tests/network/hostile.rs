@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use althing_host::network::{Config, Incoming, Network};
+use althing_host::network::{Config, Incoming, MAX_MESSAGE, Network};
 use althing_test_support::sized;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -20,6 +20,9 @@ pub(super) fn hello(version: u8, from: u8, to: u8) -> Vec<u8> {
 
 /// The answer to a good greeting.
 pub(super) const WELCOME: &[u8; 11] = b"althing!\x01\x00\x02";
+
+/// In place of a frame's length: a piece of a long message follows.
+const PIECE: u32 = u32::MAX - 2;
 
 /// Sends bytes and waits until the other side closes the connection.
 async fn send_until_closed(stream: &mut TcpStream, bytes: &[u8]) {
@@ -50,6 +53,9 @@ async fn bad_frames_close_their_connection_and_everything_else_goes_on() {
         frame(10_000_000, &nested),
         frame(7, &trillion),
         frame(u32::MAX - 1, &[0; 100]),
+        // A piece that is too long, and more pieces than anybody but a leader may send.
+        frame(PIECE, &frame(1 << 20, &[])),
+        frame(PIECE, &frame(1 << 16, &[0; 1 << 16])).repeat((MAX_MESSAGE >> 16) + 1),
         frame(3, &[0, 1, 1]),
         frame(0, &[]),
         frame(1, &[9]),

@@ -5,9 +5,9 @@ use std::time::Duration;
 use althing::Durable;
 use althing::raft::Command;
 use althing::replicated::{self, Limits, Replicated};
+use althing_host::journal::Migrations;
 use althing_host::journal::simulated::Disk;
 use althing_host::journal::storage::Storage;
-use althing_host::journal::{Journal, Migrations};
 use althing_host::network::simulated::Wires;
 use althing_host::node::{Config, Node, Portable};
 use althing_host::operator::{ClusterFlags, Program};
@@ -42,19 +42,19 @@ impl Readable for Euros {
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Cents(u64);
+pub(super) struct Cents(i64);
 
 impl Durable for Cents {
     type Write = Add;
 
     fn apply(&mut self, Add(euros): &Add) {
-        self.0 += euros * 100;
+        self.0 += euros.cast_signed() * 100;
     }
 }
 
 impl Readable for Cents {
     fn read(&self) -> u64 {
-        self.0
+        self.0.unsigned_abs()
     }
 }
 
@@ -103,11 +103,25 @@ async fn an_old_server_that_lags_does_not_misread_a_new_snapshot() {
     assert_balance([first, second, lagging], 1_200_000).await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_cluster_serves_throughout_an_upgrade_that_changes_only_the_type_of_the_state() {
+    let cluster = Cluster::new();
+    let [first, second, third] = cluster.start_all().await;
+    deposit(&first, 1).await;
+
+    let first = cluster.upgrade(first).await;
+    deposit(&first, 1).await;
+    let second = cluster.upgrade(second).await;
+    deposit(&third, 1).await;
+    let third = cluster.upgrade(third).await;
+    assert_balance([first, second, third], 30_000).await;
+}
+
 async fn assert_balance(servers: [Node<Bank<Cents>>; 3], cents: u64) {
     for server in &servers {
         assert_eq!(server.ask(None).await, Ok(cents));
         // `ask` goes to the leader, so also check this server's own copy.
-        assert_eq!(server.inspect(Replicated::committed).await, Ok(Some(Cents(cents))));
+        assert_eq!(server.inspect(Replicated::committed).await, Ok(Some(Cents(cents.cast_signed()))));
     }
 }
 
@@ -156,22 +170,16 @@ pub(super) async fn start_old(wires: &Wires, storage: impl Storage, flags: &str)
     simulate(wires, storage, config, replica).await
 }
 
-pub(super) async fn start_new(
-    wires: &Wires,
-    storage: impl Storage + Clone,
-    flags: &str,
-) -> Node<Bank<Cents>> {
+pub(super) async fn start_new(wires: &Wires, storage: impl Storage, flags: &str) -> Node<Bank<Cents>> {
     let cluster: ClusterFlags<Release<2>> = parse(flags.split_whitespace());
     let config: Config<Bank<Cents>> = cluster.config(|()| Duration::ZERO).expect("the flags agree");
     let replica = cluster.replica(()).expect("it is a founder");
 
-    let convert = |old: replicated::Disk<Euros>| old.convert(|Euros(euros)| Cents(euros * 100), |add| add);
-    let migrations = Migrations::new().convert(1..=1, convert);
-
-    // A real server passes the migrations to `cluster.start_migrating` instead.
-    let owner = format!("{}, {}", config.network.cluster, config.network.id);
-    Journal::open_migrating(storage.clone(), &owner, config.version, migrations).expect("it converts");
-    simulate(wires, storage, config, replica).await
+    let convert = |old: replicated::Disk<Euros>| {
+        old.convert(|Euros(euros)| Cents(euros.cast_signed() * 100), |add| add)
+    };
+    let migrations = Migrations::new().convert(1..=1, convert).same_messages_since(1);
+    simulate_migrating(wires, storage, migrations, config, replica).await
 }
 
 pub(super) async fn simulate<D: Readable<Write: Command + Portable> + Portable>(
@@ -180,11 +188,22 @@ pub(super) async fn simulate<D: Readable<Write: Command + Portable> + Portable>(
     config: Config<Bank<D>>,
     replica: replicated::Config<Store<D, ()>>,
 ) -> Node<Bank<D>> {
+    simulate_migrating(wires, storage, Migrations::new(), config, replica).await
+}
+
+async fn simulate_migrating<D: Readable<Write: Command + Portable> + Portable>(
+    wires: &Wires,
+    storage: impl Storage,
+    migrations: Migrations<replicated::Disk<D>>,
+    config: Config<Bank<D>>,
+    replica: replicated::Config<Store<D, ()>>,
+) -> Node<Bank<D>> {
     // With a short log, a lagging server soon needs a snapshot.
     let replica = replica.with_limits(Limits { log: 10, ..Limits::default() });
     let sockets = wires.machine(config.network.listen.ip());
 
-    let (server, run) = Node::simulate(storage, sockets, config, replica).await.expect("it starts");
+    let started = Node::simulate_migrating(storage, sockets, migrations, config, replica).await;
+    let (server, run) = started.expect("it starts");
     tokio::spawn(run);
     server
 }

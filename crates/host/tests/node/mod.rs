@@ -6,6 +6,10 @@ mod data_versions;
 mod disk;
 mod double_stop;
 mod founding;
+#[cfg(feature = "operator")]
+mod joining;
+#[cfg(feature = "operator")]
+mod large_state;
 #[cfg(all(unix, feature = "operator"))]
 mod lost_folder;
 mod migration;
@@ -18,9 +22,13 @@ mod parts;
 mod restore;
 mod retries;
 mod sampling;
+#[cfg(feature = "operator")]
+mod servers;
 mod simulated;
 mod store;
 mod successor;
+#[cfg(feature = "operator")]
+mod upgrades;
 
 use althing::hosted::{Hosted, Report};
 use althing::raft::Command;

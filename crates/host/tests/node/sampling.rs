@@ -66,8 +66,8 @@ async fn a_restarted_cluster_reads_a_large_state_back_only_before_its_election()
         sleep(ELECTION_TIMEOUT).await;
         stop(servers).await;
 
-        READ_BACKS.set(0);
         let servers = start(&disks, seed).await;
+        READ_BACKS.set(0); // A start decodes made-up states, to describe their type.
         sleep(ELECTION_TIMEOUT / 2).await;
         let before_election = READ_BACKS.replace(0);
 

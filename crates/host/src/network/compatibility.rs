@@ -1,7 +1,7 @@
 //! Refuses a peer that could misread this node's writes, requests or answers.
 //!
 //! After the greeting, the listener and then the dialler send a [`Summary`]. If their hashes differ, each then sends the
-//! description of its types, after its length in 4 bytes. Both sides reach the same verdict, so neither sends one.
+//! description of its types, after its length in 4 bytes. Both sides reach the same verdict, so the verdict is not sent.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -22,7 +22,7 @@ use super::sockets::Stream;
 use crate::schema::Schema;
 
 const SUMMARY: [u8; 8] = *b"althing=";
-/// A refusal is repeated for as long as the peer runs, so an older one is outdated.
+/// A refusal is forgotten after this time. A peer that still runs renews it with each attempt to connect.
 const REFUSAL_LIFETIME: Duration = REFUSED_PAUSE.saturating_mul(2);
 
 /// The versions of a node's data.

@@ -75,7 +75,7 @@ impl<M: Runnable> Node<M> {
     pub async fn change_members(&self, change: Change) -> Result<(), Obstacle> {
         let until = Instant::now() + PATIENCE;
         loop {
-            // The new node may connect at any moment, so each step needs its own look.
+            // The new node may connect at any moment, so its connections are checked before each step.
             let step = match self.find_apart(change).await {
                 Some((new, other)) => Err(Obstacle::Apart(new, other)),
                 None => self.take_step(change).await,
@@ -100,7 +100,7 @@ impl<M: Runnable> Node<M> {
             return None; // The leader refuses it as unreachable.
         }
 
-        // The node that asks may reach neither of the two, so the word of one is enough.
+        // This node may get an answer from only one of the two, so either one's report of a missing connection counts.
         let status = |node: NodeId| all.get(&node).and_then(Option::as_ref);
         let misses = |from, to| status(from).is_some_and(|status| !status.connected.contains(to));
         let is_up = |node| status(node).is_some() || latest.connected.contains(node);

@@ -137,7 +137,7 @@ impl<M: Runnable> Layer<M> for Service<M> {
             }
             Incoming::Message { message: Packet::Directory(directory), .. } => {
                 core.network.learn_addresses(&directory);
-                // After a restart, a founder counts each peer whose disk it has stored as met, so it must meet them itself.
+                // A restarted founder takes a stored disk id as proof that it has met that peer, so it stores no hearsay yet.
                 if !self.founding.holds_back() {
                     core.network.learn_disks(directory);
                 }

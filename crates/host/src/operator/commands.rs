@@ -235,3 +235,26 @@ fn duration(seconds: u64) -> String {
 pub(super) fn print(lines: &str) -> Result<(), Error> {
     writeln!(io::stdout(), "{}", escaped_lines(lines)).map_err(Error::Output)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A leader and two followers that all answer.
+    fn members(lagging: u32) -> Vec<Member> {
+        let member = |server: u32| {
+            json!({
+                "server": server, "role": if server == 0 { "leader" } else { "follower" },
+                "problem": (1..=lagging).contains(&server).then_some("it does not keep up"),
+                "leader": 0, "term": 1, "commit": 1, "behind": 0, "up_seconds": 1, "led_seconds": 1, "connected": [], "program": "",
+            })
+        };
+        serde_json::from_value((0..3).map(member).collect()).unwrap()
+    }
+
+    #[test]
+    fn only_servers_that_keep_up_count_as_spare() {
+        assert!(verdict(&members(0)).unwrap().ends_with("can lose 1 more."));
+        assert!(verdict(&members(1)).unwrap().ends_with("cannot lose another server."));
+    }
+}

@@ -1,6 +1,8 @@
 //! The law: once a change of the members is complete, any majority of the voters can serve.
 
+use althing::NodeSet;
 use althing::hosted::Obstacle;
+use althing_host::certificates::Certificates;
 use althing_host::journal::Migrations;
 use althing_host::journal::storage::{Storage, StoredFile};
 use althing_host::node::{Error, Node};
@@ -45,7 +47,25 @@ async fn a_new_server_needs_the_address_of_any_one_member() {
 
 #[tokio::test(start_paused = true)]
 async fn a_cluster_grows_from_three_to_five() {
-    let servers = Servers::new(1);
+    grow_to_five(&Servers::new(1)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn servers_with_certificates_learn_addresses_too() {
+    let folder = tempfile::tempdir().expect("there is room");
+    let certificates = Certificates {
+        folder: folder.path().into(),
+        program: "bank".into(),
+        nodes: NodeSet::first(5),
+        hosts: Vec::new(),
+        days: 2,
+    };
+    certificates.create().expect("the folder is empty");
+    grow_to_five(&Servers { certificates: Some(certificates.folder), ..Servers::new(1) }).await;
+}
+
+/// The two new servers are told only of the founders, and are needed for a majority in the end.
+async fn grow_to_five(servers: &Servers) {
     let old: Vec<Server> = servers.found().await;
     let new: [Server; 2] = [servers.start(3, &FOUNDERS).await, servers.start(4, &FOUNDERS).await];
     for id in [3, 4] {

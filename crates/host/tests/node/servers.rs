@@ -1,6 +1,7 @@
 //! Simulated servers that are started with an operator's flags, and keep their disks across restarts.
 
 use std::net::IpAddr;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use althing::hosted::Change;
@@ -8,6 +9,7 @@ use althing::raft::Command;
 use althing::replicated::{self, Limits};
 use althing_host::journal::Migrations;
 use althing_host::journal::simulated::Disk;
+use althing_host::network::Tls;
 use althing_host::network::simulated::Wires;
 use althing_host::node::{Config, Node, Portable};
 use althing_host::operator::{ClusterFlags, Operator};
@@ -28,6 +30,8 @@ impl<D: Readable<Write: Command + Portable> + Portable> State for D {}
 pub(super) struct Servers {
     pub(super) wires: Wires,
     pub(super) disks: [Disk; 8],
+    /// The folder of the certificates, if the servers use TLS.
+    pub(super) certificates: Option<PathBuf>,
 }
 
 pub(super) fn ip(id: u8) -> IpAddr {
@@ -43,7 +47,7 @@ pub(super) fn flags(id: u8, known: &[u8]) -> String {
 impl Servers {
     pub(super) fn new(seed: u64) -> Self {
         fix_seeds();
-        Self { wires: Wires::new(seed), disks: Default::default() }
+        Self { wires: Wires::new(seed), disks: Default::default(), certificates: None }
     }
 
     pub(super) async fn found<D: State>(&self) -> Vec<Node<Bank<D>>> {
@@ -66,7 +70,9 @@ impl Servers {
         migrations: Migrations<replicated::Disk<D>>,
     ) -> Node<Bank<D>> {
         let cluster: ClusterFlags<Release<1>> = parse(flags.split_whitespace());
-        let config = Config { version, ..cluster.config(|()| Duration::ZERO).expect("the flags agree") };
+        let mut config = Config { version, ..cluster.config(|()| Duration::ZERO).expect("the flags agree") };
+        config.network.tls = self.certificates.as_ref().map(|folder| Tls::in_folder(folder, cluster.id()));
+
         // With a short log, a lagging server soon needs a snapshot.
         let replica = cluster.replica(()).expect("it knows a peer");
         let replica = replica.with_limits(Limits { log: 20, ..Limits::default() });

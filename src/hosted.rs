@@ -3,7 +3,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::machine::{Machine, Value};
+use crate::machine::{Machine, Value, WriteOf};
 use crate::node::{NodeId, NodeSet};
 
 /// A machine that answers requests. With this, a host can match each answer to whoever waits for it, without knowing
@@ -83,6 +83,12 @@ pub trait Hosted: Machine {
     /// The variant of the messages that carries a part of the state. Peers may disagree on its type during an upgrade.
     #[doc(hidden)]
     const SNAPSHOT_VARIANT: Option<&str> = None;
+
+    /// Whether this write only stores the same state in less space, so that no answer depends on it.
+    #[doc(hidden)]
+    fn is_compaction(_: &WriteOf<Self>) -> bool {
+        false
+    }
 
     /// A disk with the state that a later checkpoint would hold, so that the host can test its encoding early.
     #[doc(hidden)]

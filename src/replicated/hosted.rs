@@ -6,7 +6,8 @@ use alloc::vec::Vec;
 use crate::hosted::{Change, Hosted, Obstacle, Report, Status};
 use crate::machine::{Machine, Value};
 use crate::node::{NodeId, NodeSet};
-use crate::replicated::disk::Disk;
+use crate::raft::{self, LogWrite};
+use crate::replicated::disk::{Disk, Write};
 use crate::replicated::message::{Input, Inputs, Message, Output};
 use crate::replicated::refusal::Refusal;
 use crate::replicated::replica::{Replicable, Replicated};
@@ -74,6 +75,10 @@ where
     }
 
     const SNAPSHOT_VARIANT: Option<&str> = Some("part");
+
+    fn is_compaction(write: &Write<M::Durable>) -> bool {
+        matches!(write, Write::Raft(raft::Write::Log(LogWrite::Compact(_))))
+    }
 
     fn compacted(&self) -> Self::Durable {
         self.latest().and_then(|state| Disk::restored(state, NodeId::default())).unwrap_or_default()

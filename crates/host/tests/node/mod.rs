@@ -1,5 +1,7 @@
 //! Machines that run as processes do, with their journals, networks and timers.
 
+#[cfg(all(unix, feature = "operator"))]
+mod busy_deletion;
 mod cluster;
 #[cfg(feature = "operator")]
 mod data_versions;

@@ -12,6 +12,8 @@ mod common;
 mod data;
 #[cfg(target_os = "linux")]
 mod defaults;
+#[cfg(target_os = "linux")]
+mod deleted_folder;
 mod description;
 mod failures;
 mod founders;

@@ -77,16 +77,20 @@ impl<P: Program> ClusterFlags<P> {
         self.id
     }
 
-    /// The folder of its data.
+    /// The folder of its data. If the default is ambiguous, this is [`Program::DATA`], and [`ClusterFlags::config`] fails.
     pub fn folder(&self) -> PathBuf {
-        self.data.clone().unwrap_or_else(default_folder::<P>)
+        self.find_folder().unwrap_or_else(|_| P::DATA.into())
+    }
+
+    fn find_folder(&self) -> Result<PathBuf, Error> {
+        self.data.clone().map_or_else(default_folder::<P>, Ok)
     }
 
     /// How to host a replica whose machine's timers run for `duration`. Set [`network::Config::tls`] in the result to
     /// let other machines connect.
     ///
     /// # Errors
-    /// If the other servers could not reach this one.
+    /// If the other servers could not reach this one, or if it cannot tell which folder has its data.
     pub fn config<M: Replicable, R: Rules>(
         &self,
         duration: impl Fn(M::Timer) -> Duration + Send + 'static,
@@ -112,7 +116,7 @@ impl<P: Program> ClusterFlags<P> {
             program: format!("{} {}", P::NAME, P::VERSION),
             version: P::DATA_VERSION,
             recorder: self.record.as_ref().map(Recorder::new),
-            ..node::Config::new(self.folder(), network, timers)
+            ..node::Config::new(self.find_folder()?, network, timers)
         })
     }
 
@@ -186,9 +190,11 @@ impl<P: Program> ClusterFlags<P> {
     }
 }
 
-/// Says what to do if the data belongs to another server or cluster.
+/// Says what to do if the data belongs to another server or cluster, or cannot be written.
 fn explain(error: &node::Error, owner: &str) -> Option<Error> {
-    let node::Error::Journal(journal::Error::Identity { file, found, .. }) = error else { return None };
+    let node::Error::Journal(journal::Error::Identity { file, found, .. }) = error else {
+        return default_folder::explain_unwritable(error);
+    };
     let (cluster, rest) = found.rsplit_once(FOUNDERS).filter(|_| !found.starts_with(owner))?;
     let (founders, rest) = rest.split_once(", n")?;
     let (server, cluster) = (rest.split(',').next()?, quoted(cluster));

@@ -65,8 +65,10 @@ impl<P: Program> Restore<P> {
         let term = Term::new(header.term.max(unix_time().as_millis() as u64).saturating_add(1));
         disk.apply(&Write::Raft(Ballot { term, vote: None }.into()));
 
-        let data = self.data.clone().unwrap_or_else(default_folder::<P>);
-        let folder = Folder::open(&data).map_err(Error::of_file(&data))?;
+        let data = self.data.clone().map_or_else(default_folder::<P>, Ok)?;
+        let folder = Folder::open(&data).map_err(|error| {
+            default_folder::unwritable(&data, &error).unwrap_or_else(|| Error::of_file(&data)(error))
+        })?;
         if !restore(&folder, &format!("{cluster}, {}", self.id), P::DATA_VERSION, &disk)? {
             let folder = data.display();
             return Err(Error::Usage(format!(

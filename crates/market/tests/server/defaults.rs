@@ -13,11 +13,11 @@ use tempfile::TempDir;
 use crate::common::{Port, Server, assert_refused, program, spawn_logged};
 
 /// The user `nobody`.
-const OTHER_USER: u32 = 65_534;
+pub(crate) const OTHER_USER: u32 = 65_534;
 
 /// Runs a script that must succeed, without the tester's git settings, and returns its output.
 #[track_caller]
-fn sh(folder: &Path, script: &str) -> String {
+pub(crate) fn sh(folder: &Path, script: &str) -> String {
     let mut shell = Command::new("sh");
     shell.args(["-ec", script]).current_dir(folder).env("MARKET", env!("CARGO_BIN_EXE_althing-market"));
     let output = shell.env("GIT_CONFIG_GLOBAL", "/dev/null").output().expect("it runs");
@@ -26,7 +26,7 @@ fn sh(folder: &Path, script: &str) -> String {
 }
 
 /// Starts a server in this working directory, posts a task, and kills the server. Returns the task's number.
-fn post_in(folder: &Path, arguments: &[&str]) -> String {
+pub(crate) fn post_in(folder: &Path, arguments: &[&str]) -> String {
     let port = Port::reserve();
     let mut serve = program();
     serve.args(["serve", "--listen", &port.address.to_string()]).args(arguments).current_dir(folder);
@@ -154,7 +154,7 @@ fn certificates_that_the_authority_would_not_accept_are_refused() {
 }
 
 /// Only root can act as another user. For anybody else, every other test is one of the same user.
-fn is_root() -> bool {
+pub(crate) fn is_root() -> bool {
     rustix::process::geteuid().is_root()
 }
 

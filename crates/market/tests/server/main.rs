@@ -11,6 +11,8 @@ mod commands;
 mod common;
 mod data;
 #[cfg(target_os = "linux")]
+mod default_folder;
+#[cfg(target_os = "linux")]
 mod defaults;
 #[cfg(target_os = "linux")]
 mod deleted_folder;

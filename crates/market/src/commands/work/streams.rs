@@ -95,7 +95,7 @@ impl<R: AsyncRead + AsFd + Unpin> Pipe<R> {
         Self { reader, is_alive, chunk: vec![0; CHUNK_BYTES], tail: Vec::new(), drained: 0, masking }
     }
 
-    /// The next bytes, without this worker's tokens.
+    /// The next bytes, without this worker's secrets.
     async fn next(&mut self) -> Option<Vec<u8>> {
         self.masking.as_ref()?;
         let bytes = match self.read().await {

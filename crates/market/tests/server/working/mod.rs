@@ -5,6 +5,7 @@ mod coding;
 mod connections;
 mod crashes;
 mod data;
+mod environment;
 mod everyday;
 mod laws;
 mod plan;

@@ -63,7 +63,7 @@ impl Worktree {
             bytes => serde_json::from_slice(&bytes?)?,
         };
         let mut copies = BTreeSet::new();
-        if originals.is_empty() && !own_tokens::exist() {
+        if originals.is_empty() && !own_tokens::has_access_token() {
             return Ok(copies);
         }
 
@@ -73,7 +73,7 @@ impl Worktree {
             let has_secret = |path: &Path, object: &String| {
                 let Some(content) = contents.get(object) else { return false };
                 let lines = line_hashes(content);
-                own_tokens::occur_in(content)
+                own_tokens::contains_access_token(content)
                     || originals.iter().any(|original| original.is_copied_to(path, &lines))
             };
 

@@ -47,8 +47,9 @@ impl Repository {
             ["log", "--format=", "--no-show-signature", "--no-abbrev", "--root", "--diff-merges=separate"];
         let history = self.git.changes(&[&log[..], &[&work, "--not", start]].concat()).await?;
         let messages = ["log", "--format=%B", "--no-show-signature", &work, "--not", start, "--"];
-        let has_token = own_tokens::exist() && own_tokens::occur_in(&self.git.pipe(&messages, &[]).await?);
-        if !has_token && self.only_local(worktree, history).await?.is_empty() {
+        let has_secret =
+            own_tokens::has_secret() && own_tokens::contains_secret(&self.git.pipe(&messages, &[]).await?);
+        if !has_secret && self.only_local(worktree, history).await?.is_empty() {
             return Ok(work);
         }
         // The snapshot has no secret, but one of the agent's commits has. So the work becomes one commit.

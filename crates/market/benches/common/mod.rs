@@ -26,7 +26,7 @@ pub(crate) struct Server {
 impl Server {
     /// Starts a server, and waits until it answers.
     pub(crate) async fn start(folder: &Path) -> Result<Self> {
-        Self::start_with(Command::new(PROGRAM), folder, &["--keep", "0s"]).await
+        Self::start_with(Command::new(PROGRAM), folder, &["--keep", "0s", "--max-bytes", "4GiB"]).await
     }
 
     /// The same with other flags, and a command that runs [`PROGRAM`].

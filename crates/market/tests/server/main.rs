@@ -22,6 +22,8 @@ mod founders;
 mod life;
 mod limits;
 mod mcp;
+#[cfg(target_os = "linux")]
+mod memory_limit;
 mod migration;
 mod naming;
 #[cfg(target_os = "linux")]

@@ -6,7 +6,7 @@ use althing::Durable;
 use althing::contract_net::award::Pricing;
 use althing::contract_net::ledger::{Ledger, Phase};
 use althing::contract_net::{Money, TaskId};
-use althing::task_market::server::{Options, State};
+use althing::task_market::server::{Options, Purpose, State, Timer};
 use althing::task_market::{Answer, Ask, Holding, Posting, Refusal, Request, TaskRef, View};
 
 use super::encoding::assert_reversible;
@@ -19,8 +19,19 @@ fn flags() -> Options {
     options(2, Pricing::AsBid, 9)
 }
 
-/// The restored state reaches the server in parts, as it does a follower.
+/// A restored server whose tasks have waited for their earlier agents.
 fn restore(backup: &State, first_token: u64) -> Server {
+    let mut server = start_restored(backup, first_token);
+    delays(&server).into_iter().for_each(|timer| server.expire(timer));
+    server
+}
+
+pub(super) fn delays(server: &Server) -> Vec<Timer> {
+    server.timers.iter().copied().filter(|timer| matches!(timer.purpose(), Purpose::Delay(..))).collect()
+}
+
+/// The restored state reaches the server in parts, as it does a follower.
+pub(super) fn start_restored(backup: &State, first_token: u64) -> Server {
     let (state, mut received) = (backup.clone().restored(flags().policy(), first_token), State::default());
     assert_eq!(state.version(), 2);
     assert_reversible(&state);

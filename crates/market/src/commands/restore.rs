@@ -25,8 +25,8 @@ impl Restore {
         let first_token = first_token()?;
         self.restore.run(|state: State| state.restored(policy, first_token))?;
         Ok(print(
-            "Tasks that were in progress are open again, and every earlier token is refused. Their programs may still run: \
-             stop the agents,\nor wait for one --lease after the old servers have stopped.",
+            "Tasks that were in progress are open again, and every earlier token is refused. Open tasks wait for one lease \
+             after the\nserver's start, so that their earlier agents have stopped.",
         )?)
     }
 }

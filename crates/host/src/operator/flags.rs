@@ -14,10 +14,10 @@ use clap::Args;
 
 use super::default_folder::{self, default_folder};
 use super::error::Error;
-use super::own_user::PeerSockets;
 use super::program::{FOUNDERS, Program, full_name, quoted};
 use crate::journal::storage::{Folder, Storage};
 use crate::journal::{self, Migrations};
+use crate::network::own_user::PeerSockets;
 use crate::node::{self, Node, Recordable, Recorder, Runnable};
 use crate::{log, network};
 

@@ -30,7 +30,6 @@ mod flags;
 pub mod http;
 mod members;
 mod new_file;
-mod own_user;
 mod program;
 mod remote;
 mod restore;
@@ -46,8 +45,9 @@ pub use error::Error;
 pub use flags::{ClusterFlags, read_number};
 pub use members::{Member, Progress, Role, State};
 pub use new_file::NewFile;
-pub use own_user::is_own_user;
 pub use program::{FOUNDERS, Program, numbers};
 pub use remote::{Loopback, Remote};
 pub use restore::Restore;
 pub use server::Operator;
+
+pub use crate::network::own_user::is_own_user;

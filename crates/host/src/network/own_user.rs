@@ -23,11 +23,11 @@ pub fn is_own_user(stream: &TcpStream) -> io::Result<bool> {
 }
 
 /// The sockets for a server's peers. A peer may ask and change anything, so a private server accepts only its own user's.
-pub(super) struct PeerSockets {
-    pub(super) is_private: bool,
+pub(crate) struct PeerSockets {
+    pub(crate) is_private: bool,
 }
 
-pub(super) struct PeerListener {
+pub(crate) struct PeerListener {
     listener: TcpListener,
     is_private: bool,
 }

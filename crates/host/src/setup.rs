@@ -47,6 +47,8 @@ pub struct Setup {
     /// Certificates, which encrypt connections and allow addresses other than loopback.
     pub tls: Option<Tls>,
     /// Whether to allow such addresses without certificates. Then anybody who reaches them can read and forge messages.
+    ///
+    /// On Linux, a process with neither this nor certificates accepts only peers that its own user or root runs.
     pub allow_remote: bool,
     pub(crate) simulation: Option<Simulated>,
 }
@@ -124,7 +126,7 @@ impl std::fmt::Debug for Error {
 }
 
 impl Setup {
-    /// A process without certificates, which only this machine can reach.
+    /// A process without certificates, which only this machine can reach, and on Linux only its own user and root.
     pub fn new(name: &str, id: u8, folder: impl AsRef<Path>) -> Self {
         Self {
             name: name.into(),

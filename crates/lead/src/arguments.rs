@@ -123,7 +123,7 @@ pub(crate) struct Voter {
     /// Use TLS, with ca.pem and this voter's two files from `althing-lead certificates`
     #[arg(long, value_name = "DIR", help_heading = "Several computers")]
     certificates: Option<PathBuf>,
-    /// Let other computers connect without TLS. Anybody who reaches the port can then forge votes
+    /// Let other computers and other users connect without TLS. Anybody who reaches the port can then forge votes
     #[arg(long, help_heading = "Several computers")]
     allow_remote: bool,
     /// Replace this voter's lost folder by an empty one: 1 the first time, and a higher number each time after

@@ -1,17 +1,26 @@
-//! Tells the server's own user from the other users of its computer, who can all connect to loopback.
+//! Tells a process's own user from the other users of its computer, who can all connect to loopback.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::net::SocketAddr;
 
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::network::{Listener, Sockets, Tcp};
+use super::{Config, Listener, Sockets, Tcp, handshake};
+use crate::log;
+
+const OTHER_USER: &str =
+    "a peer that another user runs may not connect. Run all processes as one user, or give them certificates";
+const UNKNOWN_USER: &str = "a peer whose user is unknown, as behind NAT or without netlink and /proc/net, may not connect. \
+                            Give all processes certificates";
 
 /// Whether the other end of a connection on loopback belongs to this process's user, or to root. Only Linux can tell, so it is
 /// always true on other systems.
 ///
 /// # Errors
-/// [`io::ErrorKind::NotConnected`] if the other end is closed, because then it has no owner any more.
+/// If the owner is unknown, so treat it as a stranger. That happens behind NAT, and without both netlink and `/proc/net`. The
+/// kind is [`io::ErrorKind::NotConnected`] if the other end is closed, because then it has no owner any more.
+#[cfg_attr(not(feature = "operator"), expect(unreachable_pub))]
 pub fn is_own_user(stream: &TcpStream) -> io::Result<bool> {
     #[cfg(target_os = "linux")]
     {
@@ -22,14 +31,23 @@ pub fn is_own_user(stream: &TcpStream) -> io::Result<bool> {
     stream.peer_addr().map(|_| true)
 }
 
-/// The sockets for a server's peers. A peer may ask and change anything, so a private server accepts only its own user's.
+/// The sockets for a process's peers. A peer may ask and change anything, so a private process accepts only its own user's.
+#[derive(Clone, Copy)]
 pub(crate) struct PeerSockets {
-    pub(crate) is_private: bool,
+    is_private: bool,
 }
 
 pub(crate) struct PeerListener {
     listener: TcpListener,
     is_private: bool,
+    /// The refusals that were logged, so that a peer that keeps trying doesn't fill the log.
+    reported: BTreeSet<&'static str>,
+}
+
+impl PeerSockets {
+    pub(crate) fn new(network: &Config) -> Self {
+        Self { is_private: network.tls.is_none() && !network.allow_remote }
+    }
 }
 
 impl Sockets for PeerSockets {
@@ -37,7 +55,8 @@ impl Sockets for PeerSockets {
     type Listener = PeerListener;
 
     async fn listen(&self, address: SocketAddr) -> io::Result<PeerListener> {
-        Ok(PeerListener { listener: Tcp.listen(address).await?, is_private: self.is_private })
+        let listener = Tcp.listen(address).await?;
+        Ok(PeerListener { listener, is_private: self.is_private, reported: BTreeSet::new() })
     }
 
     async fn connect(&self, address: &str) -> io::Result<TcpStream> {
@@ -58,20 +77,22 @@ impl Listener for PeerListener {
 
     async fn accept(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
         loop {
-            let (stream, address) = Listener::accept(&mut self.listener).await?;
+            let (mut stream, address) = Listener::accept(&mut self.listener).await?;
             if !self.is_private {
                 return Ok((stream, address));
             }
 
-            match is_own_user(&stream) {
+            let reason = match is_own_user(&stream) {
                 Ok(true) => return Ok((stream, address)),
-                Ok(false) => {
-                    let problem = "refused a peer that another user runs. Run all servers as one user, or give them certificates";
-                    return Err(io::Error::other(problem));
-                }
-                Err(error) if error.kind() == io::ErrorKind::NotConnected => {}
-                Err(error) => return Err(error),
+                Ok(false) => OTHER_USER,
+                Err(error) if error.kind() == io::ErrorKind::NotConnected => continue,
+                Err(_) => UNKNOWN_USER,
+            };
+            if self.reported.insert(reason) {
+                log::warn!("refused a connection: {reason}");
             }
+            // A new socket has room for this, so a stranger cannot make it wait. The peer may be gone already.
+            let _ = handshake::refuse(&mut stream, reason).await;
         }
     }
 }
@@ -99,11 +120,11 @@ mod linux {
     pub(super) fn owner(theirs: SocketAddr, ours: SocketAddr) -> io::Result<u32> {
         // Sandboxes such as gVisor lack `sock_diag`. The list of all sockets exists everywhere, but takes milliseconds to read.
         let found = match look_up(theirs, ours) {
-            Some(found) => Some(found),
-            None => search_list(theirs, ours)?,
+            Some(found) => found,
+            // Behind NAT, no socket has the addresses that this end sees.
+            None => search_list(theirs, ours)?.ok_or(io::ErrorKind::NotFound)?,
         };
-        let open = found.filter(|found| found.inode != 0);
-        open.map(|found| found.user).ok_or_else(|| io::ErrorKind::NotConnected.into())
+        if found.inode == 0 { Err(io::ErrorKind::NotConnected.into()) } else { Ok(found.user) }
     }
 
     /// Asks the kernel about this one socket: see sock_diag(7).
@@ -173,6 +194,16 @@ mod linux {
 
             drop(client);
             assert_eq!(owner(theirs, ours).unwrap_err().kind(), io::ErrorKind::NotConnected);
+        }
+
+        #[test]
+        fn a_translated_address_has_an_unknown_owner() {
+            let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+            let ours = listener.local_addr().unwrap();
+            let client = TcpStream::connect(ours).unwrap();
+
+            let translated = SocketAddr::from(([127, 0, 0, 2], client.local_addr().unwrap().port()));
+            assert_eq!(owner(translated, ours).unwrap_err().kind(), io::ErrorKind::NotFound);
         }
     }
 }

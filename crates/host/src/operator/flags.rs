@@ -177,8 +177,7 @@ impl<P: Program> ClusterFlags<P> {
             open(folder).map_err(|source| journal::Error::Io { file, source })
         };
         let backup = Some(format!("{} backup", P::NAME));
-        let sockets =
-            PeerSockets { is_private: config.network.tls.is_none() && !config.network.allow_remote };
+        let sockets = PeerSockets::new(&config.network);
         let folder = config.folder.clone();
         let started = Node::start_as_server(open, sockets, migrations, config, machine, backup).await;
         let node = started.map_err(|error| explain(&error, &owner).unwrap_or_else(|| error.into()))?;

@@ -15,14 +15,16 @@ use std::time::Duration;
 use althing::hosted::Change;
 use althing::replicated::{Replicable, Replicated, Rules};
 use axum::body::{Body, Bytes};
+use axum::extract::connect_info::Connected;
 use axum::extract::rejection::QueryRejection;
-use axum::extract::{Query, Request, State};
+use axum::extract::{ConnectInfo, Query, Request, State};
 use axum::http::StatusCode;
 use axum::http::header::{CONTENT_TYPE, HOST, ORIGIN};
 use axum::http::uri::Authority;
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use axum::serve::IncomingStream;
 use axum::{Json, Router};
 use serde::{Deserialize, Serialize};
 use tokio::net::{TcpListener, TcpStream};
@@ -34,6 +36,7 @@ use super::members::{Member, Progress};
 use super::server::Operator;
 use crate::monitoring::Measured;
 use crate::network;
+use crate::network::own_user::is_own_user;
 use crate::node::{Portable, Runnable};
 
 /// The path for the members.
@@ -42,7 +45,7 @@ pub const MEMBERS: &str = "/v1/members";
 pub const BACKUP: &str = "/v1/backup";
 
 /// Serves all routes for ever. There are no credentials, so [`operations`] are served only on a loopback address, and never
-/// to a web page.
+/// to a web page. On Linux, they answer anybody but this process's user and root with 403.
 ///
 /// # Errors
 /// If the listener fails.
@@ -56,11 +59,68 @@ where
     R: Rules,
     Replicated<M, R>: Runnable,
 {
-    let mut router = monitoring(operator.clone(), measured);
-    if listener.local_addr()?.ip().is_loopback() {
-        router = router.merge(operations(operator).route_layer(from_fn(refuse_web_pages)));
+    let private = operations(operator.clone()).route_layer(from_fn(refuse_strangers));
+    serve_routes(listener, monitoring(operator, measured), private).await
+}
+
+/// Like [`serve`], but every user of this computer may read all data and remove servers.
+///
+/// # Errors
+/// If the listener fails.
+pub async fn serve_to_all_users<M, R>(
+    listener: TcpListener,
+    operator: Operator<Replicated<M, R>>,
+    measured: Measured,
+) -> io::Result<()>
+where
+    M: Replicable<Durable: Portable>,
+    R: Rules,
+    Replicated<M, R>: Runnable,
+{
+    serve_routes(listener, monitoring(operator.clone(), measured), operations(operator)).await
+}
+
+async fn serve_routes(listener: TcpListener, monitoring: Router, operations: Router) -> io::Result<()> {
+    if !listener.local_addr()?.ip().is_loopback() {
+        return axum::serve(ReservingListener(listener), monitoring).await;
     }
-    axum::serve(ReservingListener(listener), router).await
+
+    let router = monitoring.merge(operations.route_layer(from_fn(refuse_web_pages)));
+    axum::serve(ReservingListener(listener), router.into_make_service_with_connect_info::<Caller>()).await
+}
+
+/// The user at the other end of a connection.
+#[derive(Clone, Copy)]
+enum Caller {
+    OwnUser,
+    OtherUser,
+    Unknown,
+}
+
+impl Connected<IncomingStream<'_, ReservingListener>> for Caller {
+    fn connect_info(stream: IncomingStream<'_, ReservingListener>) -> Self {
+        match is_own_user(stream.io()) {
+            Ok(true) => Self::OwnUser,
+            Ok(false) => Self::OtherUser,
+            Err(_) => Self::Unknown,
+        }
+    }
+}
+
+async fn refuse_strangers(
+    ConnectInfo(caller): ConnectInfo<Caller>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let advice = match caller {
+        Caller::OwnUser => return next.run(request).await,
+        Caller::OtherUser => "another user runs this server. Run the command as that user or as root",
+        Caller::Unknown => {
+            "this server cannot tell which user calls it, as behind NAT or without netlink and /proc/net. Connect to it \
+             directly, or let its program call `serve_to_all_users`"
+        }
+    };
+    failure(StatusCode::FORBIDDEN, advice)
 }
 
 /// Reserves file descriptors for the journal, however many clients connect.

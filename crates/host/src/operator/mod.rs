@@ -13,8 +13,8 @@
 //! | offline | [`Restore`], [`CertificateFlags`] | the commands `restore` and `certificates` |
 //! | offline | `Audit`, with the feature `audit` | the command `audit`, which runs the model checker on recordings |
 //!
-//! The commands have no credentials, so they work only if the server listens on loopback. To allow them from elsewhere, put
-//! `http::operations` behind your own authentication, and implement `Remote`.
+//! The commands have no credentials, so they work only if the server listens on loopback, and on Linux only for its own user and
+//! root. To allow them from elsewhere, put `http::operations` behind your own authentication, and implement `Remote`.
 //!
 //! If your server has a protocol of its own, carry [`Member`] and [`Progress`] over it, and call [`print_status`] and
 //! [`repeat_change`].

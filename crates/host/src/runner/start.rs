@@ -14,7 +14,8 @@ use super::{Config, Error, Handle, Launch, Observer, Runner, Serializable, folde
 use crate::clock::Clock;
 use crate::journal;
 use crate::journal::storage::Storage;
-use crate::network::{self, Sockets, Tcp, Trust};
+use crate::network::own_user::PeerSockets;
+use crate::network::{self, Sockets, Trust};
 use crate::simulation::Simulated;
 
 /// A runner that was just dropped, or a process that was just killed, has its folder and its port for a moment longer. So a
@@ -45,7 +46,8 @@ where
         let started = match self.simulation.clone() {
             None => {
                 let path = self.folder.clone();
-                let open = move || Ok((folder(&path)()?, Tcp, fastrand::u64(..)));
+                let sockets = PeerSockets::new(&self.network);
+                let open = move || Ok((folder(&path)()?, sockets, fastrand::u64(..)));
                 hand_over(self.prepare(open, Background::Thread, Clock::Boot), |task| spawn_thread(id, task))
                     .await
             }

@@ -17,6 +17,8 @@ mod lost_folder;
 mod migration;
 #[cfg(feature = "operator")]
 mod operator;
+#[cfg(all(target_os = "linux", feature = "operator"))]
+mod other_users;
 mod panics;
 #[cfg(feature = "operator")]
 mod parts;

@@ -27,7 +27,7 @@ impl Program for Counter {
 }
 
 /// Starts one of `servers` replicas, with a short log. It refuses snapshots of another `version`.
-async fn start(
+pub(super) async fn start(
     wires: &Wires,
     (id, servers): (u8, u8),
     version: u32,

@@ -24,6 +24,8 @@ mod jobs;
 mod manual;
 #[cfg(feature = "election")]
 mod new_groups;
+#[cfg(all(target_os = "linux", feature = "election", feature = "jobs", feature = "operator"))]
+mod other_users;
 #[cfg(all(feature = "election", feature = "jobs"))]
 mod panics;
 #[cfg(all(unix, feature = "jobs"))]

@@ -2,6 +2,8 @@
 
 pub(crate) mod broken_log;
 mod log;
+#[cfg(all(target_os = "linux", feature = "operator"))]
+pub(crate) mod other_user;
 #[cfg(any(feature = "operator", all(unix, feature = "jobs")))]
 pub(crate) mod process;
 

@@ -225,7 +225,11 @@ fn a_users_server_lets_in_that_user_and_root_and_a_root_server_refuses_the_user_
 
     let dial = format!("exec 3<>/dev/tcp/127.0.0.1/{}; cat <&3", peers.address.port());
     let output = Command::new("bash").args(["-c", &dial]).current_dir("/").uid(OTHER_USER).output();
-    assert_eq!(output.expect("it runs").stdout, b"");
+    let answer = output.expect("it runs").stdout;
+    assert!(
+        String::from_utf8_lossy(&answer).ends_with("as one user, or give them certificates"),
+        "{answer:?}"
+    );
     crate::common::until("it says why", || {
         sh(folder.path(), "cat log").contains("a peer that another user runs")
     });

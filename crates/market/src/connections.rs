@@ -91,7 +91,7 @@ async fn welcome(
     stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
     let stream = TcpStream::from_std(stream)?;
-    let visitor = site.access.visitor(&stream)?;
+    let visitor = site.access.visitor(&stream);
     let stream = ClientStream::new(stream, limit(&connection, WRITE_TIMEOUT))?;
     match acceptor {
         None => answer(stream, connection, site, visitor, stopping).await,

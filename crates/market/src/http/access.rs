@@ -4,7 +4,6 @@
 //! wants to be called by one of its own names, which a page of somebody else cannot have ("DNS rebinding"), and refuses the
 //! requests of such pages.
 
-use std::io;
 use std::net::{IpAddr, SocketAddr};
 
 use althing_host::operator::is_own_user;
@@ -36,6 +35,8 @@ pub(crate) enum Visitor {
     Welcome,
     /// Another user, on a private server.
     Stranger,
+    /// Somebody whose user the kernel does not tell, on a private server.
+    Unknown,
 }
 
 /// The header `Authorization`. It is empty if there is none.
@@ -55,14 +56,30 @@ fn text(headers: &HeaderMap, name: HeaderName) -> Result<Option<&str>, Failure> 
 
 impl Visitor {
     pub(super) fn check(self) -> Result<(), Failure> {
-        let advice = "another user runs this server. Call it as that user, or ask them to start it with --tokens and to give you one";
-        if self == Self::Stranger { Err(Failure::new(StatusCode::FORBIDDEN, advice)) } else { Ok(()) }
+        let advice = match self {
+            Self::Welcome => return Ok(()),
+            Self::Stranger => {
+                "another user runs this server. Call it as that user, or ask them to start it with --tokens and to give you one"
+            }
+            Self::Unknown => {
+                "this server cannot tell which user calls it, as behind NAT or without netlink and /proc/net. Start it with \
+                 --tokens and use a token, or with --insecure to let everybody in"
+            }
+        };
+        Err(Failure::new(StatusCode::FORBIDDEN, advice))
     }
 }
 
 impl Access {
-    pub(crate) fn visitor(&self, stream: &TcpStream) -> io::Result<Visitor> {
-        Ok(if self.is_private && !is_own_user(stream)? { Visitor::Stranger } else { Visitor::Welcome })
+    pub(crate) fn visitor(&self, stream: &TcpStream) -> Visitor {
+        if !self.is_private {
+            return Visitor::Welcome;
+        }
+        match is_own_user(stream) {
+            Ok(true) => Visitor::Welcome,
+            Ok(false) => Visitor::Stranger,
+            Err(_) => Visitor::Unknown,
+        }
     }
 
     /// Refuses what comes from the pages of others.

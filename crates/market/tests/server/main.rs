@@ -40,6 +40,8 @@ mod terms;
 mod tokens;
 #[cfg(target_os = "linux")]
 mod torture;
+#[cfg(target_os = "linux")]
+mod unknown_callers;
 mod upgrade;
 mod version;
 #[cfg(target_os = "linux")]

@@ -62,3 +62,22 @@ fn a_command_uses_the_first_token_that_is_set_and_prints_none() {
         assert!(succeeds(&["tasks", "--help"]), "case {case}");
     }
 }
+
+/// `althing-lead` gives its program such a token.
+#[test]
+fn a_fencing_token_is_no_access_token() {
+    let folder = TempDir::new().expect("there is room");
+    let file = folder.path().join("tokens");
+    Tokens::new(file.clone()).add("ada", false).expect("it is new");
+    let server = Server::start(&["--tokens", &file.to_string_lossy()]);
+
+    let unsent = "the server demands a token";
+    for (value, expected) in
+        [("1", unsent), ("1799515471000001", unsent), ("althing_1", "this token is unknown")]
+    {
+        let mut command = server.command(&["tasks"]);
+        let output = command.env_remove("ALTHING_MARKET_TOKEN").env("ALTHING_TOKEN", value).output();
+        let error = String::from_utf8_lossy(&output.expect("it runs").stderr).into_owned();
+        assert!(error.contains(expected), "{value}: {error}");
+    }
+}

@@ -68,7 +68,7 @@ fn boot_time() -> Duration {
 }
 
 /// The time since 1970, or zero if the clock is set before that.
-#[cfg(any(feature = "jobs", feature = "operator"))]
+#[cfg(any(feature = "election", feature = "jobs", feature = "operator"))]
 pub(crate) fn unix_time() -> Duration {
     std::time::UNIX_EPOCH.elapsed().unwrap_or_default()
 }

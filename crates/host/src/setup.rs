@@ -11,6 +11,7 @@ use althing::NodeId;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
+use crate::clock::unix_time;
 use crate::network::{self, Sockets, Tcp, Tls, Trust};
 use crate::runner::{Observer, Runner, Serializable, Start};
 use crate::simulation::{Simulated, Simulation};
@@ -144,6 +145,12 @@ impl Setup {
     #[must_use]
     pub fn simulated(self, simulation: impl Simulation) -> Self {
         Self { simulation: Some(Simulated(Arc::new(simulation))), ..self }
+    }
+
+    /// The Unix time in microseconds. No group uses a token in each microsecond, so this is above all tokens of earlier folders.
+    pub(crate) fn first_token(&self) -> u64 {
+        let now = self.simulation.as_ref().map_or_else(unix_time, |simulation| simulation.0.now());
+        now.as_micros() as u64
     }
 
     /// `kind` keeps an election and a contract net apart. `peers` includes this process, whose name may take

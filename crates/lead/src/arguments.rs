@@ -25,8 +25,8 @@ Try it in three terminals, with ID 0, 1 and 2. The first election waits for all 
   althing-lead --id ID --peers 127.0.0.1:7300,127.0.0.1:7301,127.0.0.1:7302 -- \\
       sh -c 'while echo \"token $ALTHING_TOKEN\"; do sleep 1; done'
 
-The program gets ALTHING_TOKEN, a fencing token that is higher for each new leader. Send it with
-each write, and let the receiver refuse tokens below the highest that it has seen. It replaces
+The program gets ALTHING_TOKEN, a 64-bit fencing token that is higher for each new leader. Send it
+with each write, and let the receiver refuse tokens below the highest that it has seen. It replaces
 any value of that variable, so put a secret for althing-market into ALTHING_MARKET_TOKEN.
 
   the program exits    its remaining descendants are stopped as in the next case. Then another voter

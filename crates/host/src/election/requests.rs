@@ -4,9 +4,9 @@ use std::mem::take;
 use std::sync::Mutex;
 
 use althing::Event;
-use althing::raft::Term;
-use althing::raft::leadership::{Input, Leadership, Message};
+use althing::raft::leadership::Input;
 
+use super::voter::{Message, Voter};
 use crate::lock;
 use crate::runner::Core;
 
@@ -17,7 +17,8 @@ pub(super) struct Requests(Mutex<Pending>);
 #[derive(Default)]
 struct Pending {
     resigns: bool,
-    stopped: Option<Term>,
+    /// The token of the work that has stopped.
+    stopped: Option<u64>,
     campaigns: bool,
 }
 
@@ -32,16 +33,16 @@ impl Requests {
         pending.campaigns = false;
     }
 
-    pub(super) fn confirm_stopped(&self, term: Term) {
-        lock(&self.0).stopped = Some(term);
+    pub(super) fn confirm_stopped(&self, token: u64) {
+        lock(&self.0).stopped = Some(token);
     }
 
-    pub(super) fn deliver(&self, core: &mut Core<Leadership, Message>) {
+    pub(super) fn deliver(&self, core: &mut Core<Voter, Message>) {
         let Pending { resigns, stopped, campaigns } = take(&mut *lock(&self.0));
         if resigns {
             core.step(Event::Input(Input::Resign));
         }
-        if let Some(input) = stopped.and_then(|term| core.machine.confirmation(term)) {
+        if let Some(input) = stopped.and_then(|token| core.machine.confirmation(token)) {
             core.step(Event::Input(input));
         }
         if campaigns {

@@ -38,6 +38,8 @@ mod sessions;
 mod slow_polls;
 #[cfg(all(feature = "election", feature = "jobs"))]
 mod stalls;
+#[cfg(feature = "election")]
+mod tokens;
 
 use std::net::SocketAddr;
 

@@ -2,14 +2,33 @@
 
 use std::time::Duration;
 
+use althing::Durable;
+use althing::raft::leadership;
 use althing_host::election::Election;
+use althing_host::journal::Journal;
 use althing_host::journal::storage::{Storage, StoredFile};
 use althing_host::network::simulated::Wires;
 use althing_host::{Error, Simulation, Timing};
+use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
 use super::address;
 use super::computers::{A_WHILE, Computer, NAMES, elected, group};
+
+/// What a voter stores. Its tokens are the sum of the offset and a term.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+struct Disk {
+    offset: u64,
+    leadership: leadership::Disk,
+}
+
+impl Durable for Disk {
+    type Write = Self;
+
+    fn apply(&mut self, write: &Self) {
+        *self = *write;
+    }
+}
 
 async fn leader_after_a_while(voter: &Election) -> Result<Option<u8>, Error> {
     sleep(A_WHILE).await;
@@ -73,12 +92,10 @@ async fn an_interrupted_replacement_goes_on_with_its_stored_generation() -> Resu
     new.shutdown().await?;
     // No leader has told it the term, so only a recovery can have.
     let disk = computers[3].disk.clone();
-    let journal = althing_host::journal::Journal::<althing::raft::leadership::Disk, _>::open_in(
-        disk,
-        "election orchestrator, n2, version 1",
-    );
-    let stored = serde_json::json!(journal.expect("the voter has stopped").state);
-    assert_eq!(stored["ballot"], serde_json::json!({ "term": lease.token(), "vote": 2 }));
+    let journal = Journal::<Disk, _>::open_in(disk, "election orchestrator, n2, version 2");
+    let Disk { offset, leadership } = journal.expect("the voter has stopped").state;
+    let ballot = serde_json::json!({ "term": lease.token() - offset, "vote": 2 });
+    assert_eq!(serde_json::json!(leadership)["ballot"], ballot);
     Ok(())
 }
 

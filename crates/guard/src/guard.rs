@@ -1,12 +1,11 @@
 //! The guard's process.
 
 use std::ffi::OsStr;
-use std::io::{self, BufRead, BufReader, ErrorKind, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::os::fd::AsFd;
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
-use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 use std::{fs, thread};
@@ -15,6 +14,7 @@ use rustix::io::Errno;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, setsid, test_kill_process_group, wait};
 use serde::{Deserialize, Serialize};
 
+use crate::launch::{self, Launcher};
 use crate::reach::{self, Reach};
 use crate::{Deadline, PAUSE, now};
 
@@ -37,24 +37,37 @@ struct Guard {
     deadlines: Receiver<Deadline>,
     /// The program, which leads a process group.
     program: Option<Pid>,
+    launcher: Option<Launcher>,
     code: Option<i32>,
     /// When SIGKILL is due, if the program was asked to finish.
     end_of_grace: Option<Duration>,
 }
 
 /// Runs a program, and returns when the program and all its descendants have exited. SIGKILL follows SIGTERM after at most
-/// `max_grace`.
+/// `max_grace`. Call it on the main thread.
+///
+/// The guard may start its own command line again, and in that process this call becomes the program. So put the guard's own
+/// setup, such as signal handlers, into `prepare`. Its value lives as long as the program.
 ///
 /// # Errors
-/// If there is no owner to talk to.
-pub fn run(program: &[impl AsRef<OsStr>], max_grace: Duration) -> io::Result<()> {
+/// If there is no program, `prepare` fails, or there is no owner to talk to.
+pub fn run<T>(
+    words: &[impl AsRef<OsStr>],
+    max_grace: Duration,
+    prepare: impl FnOnce() -> io::Result<T>,
+) -> io::Result<()> {
+    let (program, arguments) = words.split_first().ok_or_else(|| io::Error::other("there is no program"))?;
+    launch::exec_if_launcher(program.as_ref(), arguments);
+    let _prepared = prepare()?;
+
     let mut owner = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
     let (input, deadlines) = listen(owner.try_clone()?)?;
     // The program must not start before it has a deadline.
     let Ok(deadline) = deadlines.recv() else { return Ok(()) };
-    let mut guard = Guard { deadline, deadlines, program: None, code: None, end_of_grace: None };
+    let mut guard =
+        Guard { deadline, deadlines, program: None, launcher: None, code: None, end_of_grace: None };
     let may_start = now() < deadline.terminate && !deadline.asks_to_finish;
-    let end = match may_start.then(|| guard.start(program, input)) {
+    let end = match may_start.then(|| guard.start(program.as_ref(), arguments, input)) {
         None => Some(End::Killed),
         Some(Ok(program)) => {
             let _ = writeln!(owner, "{program}"); // If the owner is gone, `watch` notices that.
@@ -65,13 +78,14 @@ pub fn run(program: &[impl AsRef<OsStr>], max_grace: Duration) -> io::Result<()>
     if let Some(reach) = Reach::new(guard.program, &[]) {
         guard.stop(&reach, max_grace);
     }
-    let end = end.or(guard.code.map(End::Terminated)).unwrap_or(End::Killed);
+    let failure = guard.launcher.and_then(Launcher::failure).map(End::NotStarted);
+    let end = failure.or(end).or(guard.code.map(End::Terminated)).unwrap_or(End::Killed);
     writeln!(owner, "{}", serde_json::to_string(&end)?)
 }
 
 impl Guard {
     /// Sets `self.program` as soon as the program runs, even if there is an error after that.
-    fn start(&mut self, words: &[impl AsRef<OsStr>], input: String) -> io::Result<Pid> {
+    fn start(&mut self, program: &OsStr, arguments: &[impl AsRef<OsStr>], input: String) -> io::Result<Pid> {
         // Keys such as Ctrl-C are for the owner. And a program that asks the terminal for a password fails, instead of waiting.
         setsid()?;
         if reach::finds_descendants() {
@@ -81,16 +95,16 @@ impl Guard {
             })?;
         }
         reach::adopt_orphans()?;
-        let (program, arguments) =
-            words.split_first().ok_or_else(|| io::Error::other("there is no program"))?;
+
+        let mut command = if reach::finds_descendants() {
+            self.launcher.insert(Launcher::new()?).command()?
+        } else {
+            launch::command(program, arguments)
+        };
         let stdin = if input.trim().is_empty() { Stdio::null() } else { Stdio::piped() };
-        let child = Command::new(program).args(arguments).stdin(stdin).process_group(0).spawn();
-        let mut child = child.map_err(|error| {
-            let program = Path::new(program);
-            let is_script = error.kind() == ErrorKind::NotFound && program.is_file();
-            let hint = if is_script { " (check its #! line, which must not end with CRLF)" } else { "" };
-            io::Error::other(format!("cannot start {}{hint}: {error}", program.display()))
-        })?;
+        let child = command.stdin(stdin).process_group(0).spawn();
+        let mut child = child.map_err(|error| io::Error::other(launch::explain(program, &error)))?;
+
         let id = *self.program.insert(Pid::from_child(&child));
         if let Some(mut stdin) = child.stdin.take() {
             // Perhaps the program doesn't read it.

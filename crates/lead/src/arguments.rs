@@ -158,9 +158,8 @@ impl Arguments {
                 Ok(0)
             }
             Some(Command::Guard { stop_timeout, program }) => {
-                signals::survive()?;
-                // The only error is that the voter is gone, and by then so is the program.
-                Ok(althing_guard::run(&program, stop_timeout).is_err().into())
+                // After an error, no program runs. A voter that is still there stands for election again.
+                Ok(althing_guard::run(&program, stop_timeout, signals::survive).is_err().into())
             }
         }
     }

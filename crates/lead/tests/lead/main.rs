@@ -2,6 +2,7 @@
 #![cfg(target_os = "linux")]
 
 mod commands;
+mod defaults;
 mod group;
 mod signals;
 mod stopping;

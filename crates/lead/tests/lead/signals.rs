@@ -81,7 +81,7 @@ async fn processes_that_proc_hides_are_stopped_too() {
     let stubborn = format!("trap '' TERM; setsid sh -c '{WAITS}; idle' & hide $!");
     tokio::join!(
         check("trap 'act stops; exit 7' TERM", "30s", false, "ready, stops: Some(7)"),
-        check("trap 'act stops; exit 7' TERM", "30s", true, "ready, stops, again: Some(5)"),
+        check("trap 'act stops; exit 7' TERM", "30s", true, "ready, again: Some(5)"),
         check(&stubborn, "100ms", false, "ready: Some(137)"),
         check(&stubborn, "100ms", true, "ready, again: Some(5)"),
     );

@@ -33,6 +33,7 @@ async fn the_exit_code_is_the_programs() {
     for (script, flags, signals, code) in [
         ("sleep 600 & act works; exit 7", &[][..], &[][..], 7),
         ("act works; kill -SEGV $$", &[], &[], 139),
+        ("act works; kill -PIPE $$", &[], &[], 141),
         ("cat && act works", &[], &[], 0),
         (PLAIN, &[], &["-TERM"], 0),
         (&stubborn, &["--stop-timeout", "100ms"], &["-TERM"], 137),

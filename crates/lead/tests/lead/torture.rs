@@ -67,10 +67,10 @@ async fn no_process_of_a_program_outlives_the_start_of_its_successor() {
 
 /// The manual names this limit. It also shows that the judge above can fail.
 #[tokio::test]
-async fn a_program_overlaps_if_its_voter_and_its_guard_die_together() {
+async fn a_daemon_of_the_program_overlaps_if_the_voter_and_its_guard_die_together() {
     let mut group = Group::new(3, LEASE).await;
     (0..3).for_each(|id| group.start(id, FLAGS, STUBBORN));
-    let leader = group.leader_after(0).await;
+    let leader = until(|| group.actions().into_iter().rfind(|action| action.text == "daemon")).await;
     group.signal(leader.process, "-STOP");
     group.signal_guard(leader.process, "-KILL");
     group.signal(leader.process, "-KILL");

@@ -66,7 +66,7 @@ enum Bug {
     LongDeadlines,
     /// The result of an agent that has lost its task counts
     LateResults,
-    /// With --programs: nobody kills the program of an agent that has died
+    /// With --programs: nobody kills the children of a dead agent's program
     NoGuards,
 }
 

@@ -41,8 +41,8 @@ flee() {
 "#;
 
 /// Runs for half a second, except on the first attempt at an odd-numbered task. That one takes longer than a lease.
-pub(crate) const SHORT_OR_LONG: &str =
-    "length=$((is_first && task % 2 ? 150 : 10)); for _ in $(seq $length); do beat; sleep 0.05; done";
+/// A child does the work, because the kernel stops the program itself even without a guard.
+pub(crate) const SHORT_OR_LONG: &str = "length=$((is_first && task % 2 ? 150 : 10)); for _ in $(seq $length); do beat; sleep 0.05; done & wait $!";
 
 /// `althing-market work` as a process.
 pub(crate) struct Work(pub(crate) Child);
@@ -96,7 +96,7 @@ pub(crate) fn inflict(harm: u8, work: &Work, pause: Duration) -> bool {
     false
 }
 
-/// Lets a guard die together with its agent, so that nobody kills the program.
+/// Lets a guard die together with its agent, so that nobody kills the program's children.
 pub(crate) fn remove_guard(work: &Work, _: &mut Rng) -> bool {
     work.signal(Signal::STOP);
     work.signal_guard(Signal::KILL);

@@ -25,14 +25,14 @@ fn only_one_living_program_works_on_a_task() {
 fn programs_without_a_guard_are_noticed() {
     let watched = Watched::start(&["--lease", "1s"]);
     post(&watched, 1);
-    let mut work = watched.work(&[], "beats");
+    let mut work = watched.work(&[], "beats & wait");
     let mut harmed = 0;
     until("two programs work on the task at once", || {
         let attempts = read(&watched.notes());
         if attempts.len() > harmed {
             harmed = attempts.len();
             remove_guard(&work, &mut Rng::with_seed(0));
-            work = watched.work(&[], "beats");
+            work = watched.work(&[], "beats & wait");
         }
         !shared(&attempts).is_empty()
     });

@@ -188,3 +188,6 @@ fn heartbeat_term(message: &leadership::Message) -> Option<Term> {
     };
     Some(*term)
 }
+
+#[cfg(test)]
+mod tests;

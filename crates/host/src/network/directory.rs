@@ -69,6 +69,11 @@ impl<T> Network<T> {
         }
     }
 
+    /// The numbers whose disks this node knows.
+    pub(crate) fn used_numbers(&self) -> NodeSet {
+        self.disks().into_iter().flat_map(|disks| disks.ids().into_keys()).collect()
+    }
+
     /// Ends the node with an error of its journal.
     pub(crate) fn fail(&self, error: journal::Error) {
         if let Some(disks) = self.disks() {

@@ -36,6 +36,10 @@ pub struct Status {
     pub led_for: Duration,
     /// The running servers that it refuses [because of their versions or types](super#upgrades), each with the reason.
     pub refused: BTreeMap<NodeId, String>,
+    /// The numbers whose [folders it knows](super#lost-disks). No new folder can have one of them.
+    pub used_numbers: NodeSet,
+    /// Whether its [folder was deleted](super#deleted-folders).
+    pub has_lost_folder: bool,
 }
 
 impl Status {

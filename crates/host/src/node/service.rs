@@ -385,6 +385,8 @@ impl<M: Runnable> Service<M> {
                 waiting: self.callers.waiting(),
                 unsent: core.network.unsent(),
                 refused: self.compatibility.refusals(),
+                used_numbers: core.network.used_numbers(),
+                has_lost_folder: self.read_only.is_some(),
                 ..Status::default()
             })),
             Operation::Change(_) if self.read_only.is_some() => Outcome::Change(Err(Obstacle::NoLeader)),

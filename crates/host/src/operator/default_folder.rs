@@ -56,12 +56,12 @@ pub(super) fn default_folder<P: Program>() -> Result<PathBuf, Error> {
         }
     }
 
-    let nearest = shelters.first().filter(|shelter| shelter.is_trusted);
-    if let Some(shelter) = nearest {
+    for shelter in shelters.iter().filter(|shelter| shelter.is_trusted) {
         let orphans = orphans(&shelter.root, &shelter.top, named);
         doubtful.extend(orphans.iter().map(|folder| format!("{} (its directory is gone)", shown(folder))));
     }
 
+    let nearest = shelters.first().filter(|shelter| shelter.is_trusted);
     let new = match nearest {
         Some(shelter) if !named.exists() => shelter.counterpart.join(named),
         _ => named.into(),
@@ -70,7 +70,8 @@ pub(super) fn default_folder<P: Program>() -> Result<PathBuf, Error> {
         return Ok(new);
     }
     Err(Error::Usage(format!(
-        "this directory's data may be in {}. If so, name that folder with --data, or move it to {new}. \
+        "this directory's data may be in {}. If so, name that folder with --data, or move it to {new}, whose parent you \
+         may have to create. \
          To begin without data, pass --data {new} once",
         doubtful.join(" or in "),
         new = shown(&new)
@@ -142,7 +143,8 @@ impl Shelter {
 fn orphans(counterpart: &Path, directory: &Path, named: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     let folder = counterpart.join(named);
-    if !directory.is_dir() && has_data(&folder).unwrap_or(true) {
+    let is_gone = !directory.is_dir() || is_replaced(directory, &folder);
+    if is_gone && has_data(&folder).unwrap_or(true) {
         found.push(folder);
     }
 
@@ -153,6 +155,19 @@ fn orphans(counterpart: &Path, directory: &Path, named: &Path) -> Vec<PathBuf> {
     }
     found.sort();
     found
+}
+
+/// Whether `directory` is newer than its data, while the working directory is older. That is the case if the working directory
+/// had its name, and `mkdir` or `git checkout` has used that name again. Some file systems record no times of creation.
+fn is_replaced(directory: &Path, folder: &Path) -> bool {
+    let created = |path: &Path| path.metadata().and_then(|metadata| metadata.created());
+    // Each start of a server writes a new file, which changes the folder.
+    let last_start = folder.metadata().and_then(|metadata| metadata.modified());
+
+    match (created(Path::new(".")), last_start, created(directory)) {
+        (Ok(here), Ok(last_start), Ok(directory)) => here < last_start && last_start < directory,
+        _ => false,
+    }
 }
 
 /// Whether the folder has a journal.

@@ -15,7 +15,7 @@ pub struct Member {
     pub server: u32,
     /// Its role, as the latest leader sees it.
     pub role: Role,
-    /// Why a running server adds nothing to the cluster's fault tolerance: it does not keep up, or its peers refuse it.
+    /// Why a running server adds nothing to the cluster's fault tolerance: it does not keep up, its peers refuse it, or its folder was deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
     /// `None` if the server does not answer.
@@ -108,8 +108,12 @@ pub(super) fn describe(mut all: BTreeMap<NodeId, Option<Status>>, lagging: NodeS
             _ if learners.contains(id) => Role::Learner,
             _ => Role::Stranger,
         };
-        let problem = match status {
+        let problem = match &status {
             None => refusals.get(&id).cloned(),
+            Some(status) if status.has_lost_folder => Some(format!(
+                "the data folder of server {} was deleted, so it refuses all writes. Take a backup before you stop it",
+                id.get()
+            )),
             Some(_) if lagging.contains(id) => Some(format!(
                 "server {} does not keep up with the leader. If that lasts, look for the cause in the logs of both",
                 id.get()

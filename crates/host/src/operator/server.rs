@@ -55,7 +55,8 @@ impl<M: Runnable> Operator<M> {
         self.node.ended().await.map_err(|error| match &*error {
             node::Error::LostDisk { node, .. } => Error::LostDisk(format!(
                 "{error}. Choose a number NEW that was never used, and run `{} members replace {} NEW` against another \
-                 server: it says how to start the new one. If the old data still exists, correct --data instead",
+                 server, or `members add NEW` if this one was removed: it says how to start the new one. If the old data still \
+                 exists, correct --data instead",
                 self.name,
                 node.get()
             )),
@@ -77,6 +78,10 @@ impl<M: Runnable> Operator<M> {
                 return Err(Error::Unavailable(format!("{error}, and {reason}")));
             }
         };
+        self.check_membership(&leader)
+    }
+
+    fn check_membership(&self, leader: &hosted::Status) -> Result<(), Error> {
         if !leader.voters.union(leader.learners).contains(self.node.id()) {
             return Err(Error::Unavailable("this server is not a member".into()));
         }
@@ -96,6 +101,7 @@ impl<M: Runnable> Operator<M> {
                 return Ok(leader);
             }
             if Instant::now() >= deadline {
+                self.check_membership(&leader)?; // A removed server gets no more entries, which is the better explanation.
                 let problem =
                     format!("this server is behind: it has {commit} of {} log entries", leader.commit);
                 return Err(Error::Unavailable(problem));
@@ -220,6 +226,9 @@ impl<M: Runnable> Operator<M> {
         let (cluster, founders) = cluster.unwrap_or(("NAME", "NUMBERS"));
         let state = if learners.contains(new) {
             "It has no vote yet, so the others go on without it. Start it again and repeat this, or remove it"
+        } else if all.values().flatten().any(|status| status.used_numbers.contains(new)) {
+            "That number was used before, so a server with an empty folder needs another one. If it still has its folder, \
+             start it, and then repeat this"
         } else {
             "Start it, and then repeat this"
         };

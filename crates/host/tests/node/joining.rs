@@ -9,7 +9,7 @@ use althing_host::node::{Error, Node};
 use althing_test_support::sized;
 
 use super::data_versions::{Bank, Euros};
-use super::servers::{FOUNDERS, Servers, add, flags, ip, leader, replace, settle, stop};
+use super::servers::{FOUNDERS, Servers, add, flags, ip, leader, operator, replace, settle, stop};
 use super::{Add, node};
 
 type Server = Node<Bank<Euros>>;
@@ -142,6 +142,9 @@ async fn a_number_stays_used_after_all_servers_that_met_it_are_gone() {
     let error = reused.ended().await.expect_err("its number was used");
     assert!(matches!(*error, Error::LostDisk { .. }), "{error}");
     assert_eq!(running[5].change_members(add(2)).await, Err(Obstacle::Unreachable(node(2))));
+
+    let advice = operator(&running[5]).change(add(2)).await.expect_err("it has ended").to_string();
+    assert!(advice.contains("That number was used before"), "{advice}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -150,6 +153,7 @@ async fn a_removed_server_may_come_back_with_its_own_folder() {
     let old: Vec<Server> = servers.found().await;
     let removal = althing::hosted::Change { add: None, remove: Some(node(2)) };
     assert_eq!(old[0].change_members(removal).await, Ok(()));
+    assert_eq!(old[0].ask(Some(Add(1))).await, Ok(100));
     stop(&old[2]).await;
 
     let _again: Server = servers.start(2, &FOUNDERS).await;

@@ -11,6 +11,7 @@ use althing_host::{Runner, network};
 use tokio::time::sleep;
 
 use super::data_versions::{Bank, Euros, deposit, start_old};
+use super::servers::problem;
 use super::simulated::address;
 use super::{Add, Counter, node};
 use crate::support::Log;
@@ -59,6 +60,7 @@ async fn after_a_deletion_a_single_server_refuses_writes_and_serves_reads() -> i
             sleep(MINUTE).await;
         }
 
+        assert!(problem(&bank, 0).await.is_some_and(|problem| problem.contains("was deleted")));
         let [error] = &errors(&log)[..] else { panic!("{}", log.text()) };
         assert!(error.contains(&path.display().to_string()), "{error}");
         bank.shutdown().await.expect("the node has gone on");

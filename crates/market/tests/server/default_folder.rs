@@ -89,6 +89,22 @@ fn after_a_rename_the_server_names_the_list_and_its_advice_works() {
 }
 
 #[test]
+fn a_later_change_does_not_hide_a_rename() {
+    for change in ["git init -q a/new", "mkdir a/sub"] {
+        let parent = checkout();
+        let top = parent.path().join("top");
+        assert_eq!(post_in(&top.join("a/sub"), &[]), "1");
+        if change.starts_with("mkdir") && top.metadata().expect("it exists").created().is_err() {
+            continue; // Only times of creation tell the new directory from the old one.
+        }
+
+        sh(&top, &format!("git mv a/sub a/new; sleep 0.02; {change}"));
+        let message = refusal(&top.join("a/new"), SERVE);
+        assert!(message.contains(LIST), "after `{change}`: {message}");
+    }
+}
+
+#[test]
 fn a_server_with_two_lists_names_both() {
     let parent = checkout();
     let folder = parent.path().join("top/a/sub");

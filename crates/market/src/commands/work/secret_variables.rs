@@ -4,8 +4,8 @@ use std::env;
 use std::path::Path;
 
 /// A word of a secret's name ends with one of these, as in `OPENAI_API_KEY`, `SECRET_KEY_BASE` and `PGPASSWORD`.
-const SECRET_WORDS: [&str; 8] =
-    ["KEY", "TOKEN", "SECRET", "PASSWORD", "PASSWD", "PASS", "PASSPHRASE", "CREDENTIAL"];
+const SECRET_WORDS: [&str; 9] =
+    ["KEY", "TOKEN", "SECRET", "PASSWORD", "PASSWD", "PWD", "PASS", "PASSPHRASE", "CREDENTIAL"];
 /// Shorter values, such as `postgres` and `development`, occur in ordinary output.
 const MIN_BYTES: usize = 12;
 
@@ -15,8 +15,16 @@ pub(super) fn secrets() -> Vec<String> {
     for (name, value) in env::vars_os() {
         let value = value.to_string_lossy();
         if is_named_like_secret(&name.to_string_lossy()) && !is_path(&value) {
-            let lines = value.lines().map(str::trim);
-            secrets.extend(lines.filter(|line| is_distinctive(line)).map(String::from));
+            for line in value.lines().map(str::trim).filter(|line| is_distinctive(line)) {
+                secrets.push(line.to_string());
+
+                // Agents often print JSON, which escapes quotes and backslashes.
+                let json = serde_json::Value::from(line).to_string();
+                let escaped = &json[1..json.len() - 1];
+                if escaped != line {
+                    secrets.push(escaped.to_string());
+                }
+            }
         }
     }
     secrets
@@ -30,7 +38,9 @@ fn is_named_like_secret(name: &str) -> bool {
         || ["_NAME", "_FILE", "_PATH", "_DIR"].iter().any(|ending| name.ends_with(ending));
     let is_secret_word = |word: &str| {
         let singular = word.strip_suffix('S').unwrap_or(word);
-        SECRET_WORDS.iter().any(|ending| word.ends_with(ending) || singular.ends_with(ending))
+        // A personal access token, but not `COMPAT`.
+        word == "PAT"
+            || SECRET_WORDS.iter().any(|ending| word.ends_with(ending) || singular.ends_with(ending))
     };
     !holds_name && name.split(|character: char| !character.is_ascii_alphabetic()).any(is_secret_word)
 }

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::repository::Repository;
 
-const SECRETS: [(&str, &str); 10] = [
+const SECRETS: [(&str, &str); 13] = [
     ("ANTHROPIC_API_KEY", "sk-ant-api03-Zm9vYmFy"),
     ("LONGER_API_KEY", "sk-ant-api03-Zm9vYmFy-cXV1eA"),
     ("GH_TOKEN", "ghp_0aB1cD2eF3gH"),
@@ -13,6 +13,9 @@ const SECRETS: [(&str, &str); 10] = [
     ("PGPASSWORD", "correct horse battery"),
     ("SMTP_PASS", "Tr0ub4dor&3xyz"),
     ("npm_config__authToken", "npm_9zY8xW7vU6tS"),
+    ("MYSQL_PWD", "open-sesame-4711"),
+    ("GH_PAT", "github_pat_5rQ4pO3n"),
+    ("QUOTED_SECRET", r#"ab"cd\efghijklmnop"#),
     ("API_KEYS2", "k1-aaaaaa,k2-bbbbbb"),
     ("DEPLOY_KEY", "MIIEvQIBADANBgkqhkiG\n9w0BAQEFAASCBKcwggSj"),
 ];
@@ -38,7 +41,7 @@ fn secrets_reach_neither_the_list_nor_a_commit_message_and_other_values_stay() {
 
     let names: Vec<_> = SECRETS.iter().chain(&ORDINARY).map(|(name, _)| *name).collect();
     let script = format!(
-        r#"set -e; printenv {names}; printenv {names} >&2; test $run = 2
+        r#"set -e; printenv QUOTED_SECRET | sed 's/["\\]/\\&/g'; printenv {names}; printenv {names} >&2; test $run = 2
         printenv GH_TOKEN >"$SHARED/seen"; echo "$PGPASSWORD" >settings; git add settings; git commit -qm "$GH_TOKEN""#,
         names = names.join(" ")
     );

@@ -13,8 +13,8 @@ use tokio::time::Instant;
 
 use super::decode::decode_trusted;
 use super::{HEAD, Network, SendError};
+use crate::background::Background;
 use crate::round_trip::Portable;
-use crate::runner::Background;
 use crate::{EncodingError, log};
 
 /// In place of a frame's length: a piece follows.

@@ -10,13 +10,13 @@ use althing::{NodeId, Outbox, roster};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
-use super::background::Background;
 use super::config::Config;
 use super::driver::{Driver, ORDERS};
 use super::error::Error;
 use super::layer::{Core, Layer, Serializable};
 use super::recorder::Recorded;
 use super::timers::Timers;
+use crate::background::Background;
 use crate::clock::Clock;
 use crate::journal::storage::{Folder, Storage};
 use crate::journal::{self, DiskIdFile, Folders, Journal, Migrations};

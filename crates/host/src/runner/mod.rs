@@ -1,6 +1,5 @@
 //! Runs a machine with a journal, a network and timers.
 
-mod background;
 mod config;
 mod direct;
 mod driver;
@@ -21,7 +20,6 @@ use tokio::sync::oneshot;
 use crate::journal::Migrations;
 use crate::journal::storage::Storage;
 use crate::network::Sockets;
-pub(crate) use background::Background;
 pub use config::Config;
 #[cfg(any(feature = "election", feature = "jobs"))]
 pub(crate) use direct::Observer;

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::background::Background;
 use super::direct::{Direct, Order};
 use super::launch::{hand_over, spawn_thread};
 use super::{Config, Error, Handle, Launch, Observer, Runner, Serializable, folder};
+use crate::background::Background;
 use crate::clock::Clock;
 use crate::journal;
 use crate::journal::storage::Storage;

@@ -41,6 +41,9 @@ venv() {
 # `-p`, cargo would select others, and compile everything again.
 build_programs() { cargo build -q --locked --bins --examples; }
 
+# The proofs that take minutes each. `.ci/long` runs these, and `.ci/run` all others.
+slow_proofs=(one-worker/{neighbour,manager,ranges,contractor,steps} leases/{paths,guards})
+
 # The names of the packages that can be published.
 published() {
     cargo metadata --no-deps --format-version 1 |

@@ -26,7 +26,7 @@ impl<M: Runnable> Node<M> {
     /// If it has stopped.
     pub async fn status(&self) -> Result<Status, AskError> {
         match self.operate(self.id, Operation::Report).await?.await {
-            Ok(Outcome::Status(status)) => Ok(status),
+            Ok(Outcome::Status(status)) => Ok(*status),
             _ => Err(AskError::Stopped),
         }
     }
@@ -35,7 +35,7 @@ impl<M: Runnable> Node<M> {
     #[cfg(feature = "operator")]
     pub(crate) async fn status_of(&self, node: NodeId) -> Result<Option<Status>, AskError> {
         match timeout(PATIENCE, self.operate(node, Operation::Report).await?).await {
-            Ok(Ok(Outcome::Status(status))) => Ok(Some(status)),
+            Ok(Ok(Outcome::Status(status))) => Ok(Some(*status)),
             _ => Ok(None),
         }
     }
@@ -59,7 +59,7 @@ impl<M: Runnable> Node<M> {
         let mut all = BTreeMap::from([(id, Some(ours))]);
         for (node, answer) in asked {
             let status = match timeout_at(until, answer).await {
-                Ok(Ok(Outcome::Status(status))) => Some(status),
+                Ok(Ok(Outcome::Status(status))) => Some(*status),
                 _ => None,
             };
             all.insert(node, status);

@@ -63,7 +63,8 @@ pub(super) enum Operation {
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Outcome {
-    Status(Status),
+    /// Every packet is as large as its largest variant, so this one is boxed.
+    Status(Box<Status>),
     /// Whether the change is complete.
     Change(Result<bool, Obstacle>),
 }

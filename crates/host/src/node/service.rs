@@ -379,7 +379,7 @@ impl<M: Runnable> Service<M> {
     fn operate(&mut self, operation: Operation, core: &mut Core<M>) -> Outcome {
         let connected = core.network.connected();
         match operation {
-            Operation::Report => Outcome::Status(self.operators.complete(Status {
+            Operation::Report => Outcome::Status(Box::new(self.operators.complete(Status {
                 machine: core.machine.status(),
                 connected,
                 waiting: self.callers.waiting(),
@@ -388,7 +388,7 @@ impl<M: Runnable> Service<M> {
                 used_numbers: core.network.used_numbers(),
                 has_lost_folder: self.read_only.is_some(),
                 ..Status::default()
-            })),
+            }))),
             Operation::Change(_) if self.read_only.is_some() => Outcome::Change(Err(Obstacle::NoLeader)),
             Operation::Change(change) => {
                 // A new server thus knows all used numbers before its first log entry, however soon the others leave.

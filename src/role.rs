@@ -19,7 +19,7 @@ pub fn run<Part: Machine, Whole: Machine<Message = Part::Message>, T>(
     let mut inner = Outbox::new();
     let result = step(&mut inner);
     for op in inner.drain() {
-        out.push(match op {
+        out.relay(match op {
             Op::Write(it) => Op::Write(write(it)),
             Op::Sync => Op::Sync,
             Op::Send { to, message } => Op::Send { to, message },

@@ -180,7 +180,7 @@ proptest! {
                 add(&mut out, &op);
                 pushed.push(Op::Sync);
             } else {
-                out.push(op);
+                out.relay(op);
             }
         }
         prop_assert_eq!(out.clone().drain_grouped().collect::<Vec<_>>(), naive_drain_grouped(&pushed));
@@ -189,9 +189,21 @@ proptest! {
 
     #[test]
     fn operations_passed_on_keep_their_order(ops in vec(any_op(), 0..24)) {
+        for pass_on in [Outbox::push, Outbox::relay] {
+            let mut out = Outbox::new();
+            filled(&ops).drain().for_each(|op| pass_on(&mut out, op));
+            prop_assert_eq!(out.drain().collect::<Vec<_>>(), naive_drain(&ops));
+        }
+    }
+
+    #[test]
+    fn effects_wait_for_a_pushed_write_whichever_syncs_are_dropped(ops in vec(any_op(), 0..24)) {
         let mut out = Outbox::new();
-        filled(&ops).drain().for_each(|op| out.push(op));
-        prop_assert_eq!(out.drain().collect::<Vec<_>>(), naive_drain(&ops));
+        ops.iter().for_each(|op| out.push(op.clone()));
+
+        let drained: Vec<_> = out.drain().collect();
+        nothing_is_seen_before_it_is_durable(&ops, &drained);
+        prop_assert_eq!(drained, naive_drain(&ops));
     }
 
     #[test]

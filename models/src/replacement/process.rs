@@ -266,5 +266,4 @@ fn list(folders: &BTreeMap<NodeId, Folder>) -> Folders {
 
 fn store<R: Rules>(known: Folders, out: &mut Outbox<Process<R>>) {
     out.push(Op::Write(Write::Roster(known)));
-    out.push(Op::Sync);
 }

@@ -125,7 +125,7 @@ impl<M: Machine> Recorded<M> {
         let machine = M::restart(config.clone(), disk.clone(), out);
         let effects: Vec<_> = out.drain().collect();
         let recording = Recording::begin(recorder, &config, &disk, &effects);
-        effects.into_iter().for_each(|op| out.push(op));
+        effects.into_iter().for_each(|op| out.relay(op));
         let mut recorded = Self { machine, recording: None };
         recorded.go_on(recording);
         recorded
@@ -138,7 +138,7 @@ impl<M: Machine> Recorded<M> {
         self.machine.step(event.clone(), &mut recording.out);
         let effects: Vec<_> = recording.out.drain().collect();
         let written = recording.add(at, &event, &effects);
-        effects.into_iter().for_each(|op| out.push(op));
+        effects.into_iter().for_each(|op| out.relay(op));
         self.go_on(written.map(|()| recording));
     }
 

@@ -53,13 +53,20 @@ pub(crate) fn call(any: &Any) {
             expected.add(Op::Sync);
             return assert!(out == expected.outbox());
         }
+        (3, Op::Write(_)) => {
+            out.push(op.clone());
+            expected.add(op);
+            expected.add(Op::Sync);
+            return assert!(out == expected.outbox());
+        }
         (2, Op::Write(write)) => disk.record_behind(write, &mut out),
         (2, Op::Sync) => Writes::<Ballot>::barrier(&mut out),
         (2, Op::Send { to, message }) => Effects::<Election>::send(&mut out, to, message),
         (2, Op::Arm(timer)) => Effects::<Election>::arm(&mut out, timer),
         (2, Op::Disarm(timer)) => Effects::<Election>::disarm(&mut out, timer),
         (2, Op::Output(output)) => Effects::<Election>::output(&mut out, output),
-        (_, op) => out.push(op),
+        (3, op) => out.push(op),
+        (_, op) => out.relay(op),
     }
     expected.add(op);
     assert!(out == expected.outbox());

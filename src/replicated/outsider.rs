@@ -1,16 +1,18 @@
 //! Nodes outside the cluster that exchange messages with the machine.
 
+use core::convert::identity;
 use core::marker::PhantomData;
 
 use crate::machine::{Event, Machine};
 use crate::node::{NodeId, NodeSet};
-use crate::outbox::{Op, Outbox};
+use crate::outbox::Outbox;
+use crate::part::{self, Part, Wiring};
 use crate::replicated::message::Message;
 
 /// A node outside the cluster. Its machine `C` talks to the replicated machine `M` as if that were a single node.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Outsider<C: Machine, M> {
-    inner: C,
+    inner: Part<C>,
     service: Service,
     to: PhantomData<M>,
 }
@@ -43,10 +45,12 @@ impl<C: Machine, M: Machine<Message = C::Message>> Machine for Outsider<C, M> {
     type Output = C::Output;
 
     fn restart(config: Config<C>, disk: C::Durable, out: &mut Outbox<Self>) -> Self {
-        let (Config { inner, service }, mut ops) = (config, Outbox::new());
-        let inner = C::restart(inner, disk, &mut ops);
-        service.pass_on(&mut ops, out);
-        Self { inner, service, to: PhantomData }
+        let Config { inner, service } = config;
+        part::begin(out, |parts| Self {
+            inner: parts.restart(&Self::INNER, inner, disk),
+            service,
+            to: PhantomData,
+        })
     }
 
     fn durable(&self) -> C::Durable {
@@ -54,14 +58,21 @@ impl<C: Machine, M: Machine<Message = C::Message>> Machine for Outsider<C, M> {
     }
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
-        let Some(event) = self.translate(event) else { return };
-        let mut ops = Outbox::new();
-        self.inner.step(event, &mut ops);
-        self.service.pass_on(&mut ops, out);
+        if let Some(event) = self.translate(event) {
+            Self::INNER.step(self, event, out);
+        }
     }
 }
 
 impl<C: Machine, M: Machine<Message = C::Message>> Outsider<C, M> {
+    const INNER: Wiring<Self, C> = Wiring {
+        part: |outsider| &mut outsider.inner,
+        write: identity,
+        timer: identity,
+        send: Self::send,
+        output: |_, output, out| out.output(output),
+    };
+
     /// The machine outside.
     pub fn inner(&self) -> &C {
         &self.inner
@@ -80,30 +91,15 @@ impl<C: Machine, M: Machine<Message = C::Message>> Outsider<C, M> {
             Event::Input(input) => Event::Input(input),
         })
     }
-}
 
-impl Service {
-    /// Passes on what the inner machine wants. A message to the service goes to every replica, because the sender need
-    /// not know which of them runs the machine.
-    fn pass_on<C, M>(self, ops: &mut Outbox<C>, out: &mut Outbox<Outsider<C, M>>)
-    where
-        C: Machine,
-        M: Machine<Message = C::Message>,
-    {
-        for op in ops.drain() {
-            out.push(match op {
-                Op::Write(write) => Op::Write(write),
-                Op::Sync => Op::Sync,
-                Op::Arm(timer) => Op::Arm(timer),
-                Op::Disarm(timer) => Op::Disarm(timer),
-                Op::Output(output) => Op::Output(output),
-                Op::Send { to, message } if to == self.name => {
-                    let send = |to| out.send(to, Message::Machine(message.clone()));
-                    self.replicas.iter().for_each(send);
-                    continue;
-                }
-                Op::Send { to, message } => Op::Send { to, message: Message::Machine(message) },
-            });
+    /// A message to the service goes to every replica, because the sender need not know which of them runs the machine.
+    fn send(&mut self, to: NodeId, message: C::Message, out: &mut Outbox<Self>) {
+        if to == self.service.name {
+            for replica in self.service.replicas {
+                out.send(replica, Message::Machine(message.clone()));
+            }
+        } else {
+            out.send(to, Message::Machine(message));
         }
     }
 }

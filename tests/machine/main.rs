@@ -1,5 +1,6 @@
-//! Tests of what all machines share: the outbox, and the serialized forms of events, operations and disks.
+//! Tests of what all machines share: the outbox, parts, and the serialized forms of events, operations and disks.
 
 mod outbox;
+mod part;
 mod serde;
 mod timing;

@@ -1,0 +1,69 @@
+//! A tuple of two to four disks is a disk.
+
+use crate::machine::Durable;
+use crate::relabel::Relabel;
+
+macro_rules! tuple_of_disks {
+    ($write:ident: $($index:tt $variant:ident $disk:ident),+) => {
+        /// A write to one disk of a tuple.
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Relabel)]
+        #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
+        #[cfg_attr(feature = "arbitrary", derive(arbitrary::Arbitrary))]
+        pub enum $write<$($disk),+> {
+            $(#[doc = concat!("A write to the field `.", $index, "`.")] $variant($disk),)+
+        }
+
+        #[cfg(feature = "raft")]
+        impl<$($disk: crate::raft::Command),+> crate::raft::Command for $write<$($disk),+> {
+            fn bytes(&self) -> u64 {
+                match self {
+                    $(Self::$variant(write) => write.bytes(),)+
+                }
+            }
+        }
+
+        /// Large disks still travel in pieces: each piece of the tuple has the next piece of each disk.
+        impl<$($disk: Durable),+> Durable for ($($disk,)+) {
+            type Write = $write<$($disk::Write),+>;
+
+            fn apply(&mut self, write: &Self::Write) {
+                match write {
+                    $($write::$variant(write) => self.$index.apply(write),)+
+                }
+            }
+
+            fn part_after(&self, before: Option<&Self>) -> Option<Self> {
+                let next = ($(piece_after(&self.$index, before.map(|piece| &piece.$index)),)+);
+                if is_empty(&next) { None } else { Some(next) }
+            }
+
+            fn add_part(&mut self, part: Self) {
+                $(if !is_empty(&part.$index) {
+                    self.$index.add_part(part.$index);
+                })+
+            }
+        }
+    };
+}
+
+tuple_of_disks!(OneOf2: 0 First A, 1 Second B);
+tuple_of_disks!(OneOf3: 0 First A, 1 Second B, 2 Third C);
+tuple_of_disks!(OneOf4: 0 First A, 1 Second B, 2 Third C, 3 Fourth D);
+
+/// The next piece of one disk of a tuple. An empty piece means that this disk is complete, while others may go on.
+fn piece_after<D: Durable>(disk: &D, before: Option<&D>) -> D {
+    if before.is_some_and(is_empty) {
+        return D::default();
+    }
+
+    // A disk's own empty pieces would be taken for its end, so they are skipped.
+    let mut next = disk.part_after(before);
+    while let Some(empty) = next.take_if(|piece| is_empty(piece)) {
+        next = disk.part_after(Some(&empty));
+    }
+    next.unwrap_or_default()
+}
+
+fn is_empty<D: Durable>(disk: &D) -> bool {
+    *disk == D::default()
+}

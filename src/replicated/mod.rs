@@ -25,6 +25,9 @@
 //! - The machine must not give orders to its own host that have to be obeyed in time, because its outputs wait.
 //! - It must not use [`record_behind`](crate::Persistent::record_behind). Nobody reports when such a write is durable.
 //!
+//! **Each write is atomic, but a step is not.** A new leader may have only the first writes of a step, as a single node may after
+//! a crash. So put changes that belong together into one write.
+//!
 //! Answers leave in a later step, and some never leave. So give each request a number that its answer repeats.
 //!
 //! # What your host does
@@ -34,6 +37,11 @@
 //!
 //! If your machine exchanges messages with nodes outside the cluster, run each of those as an [`Outsider`]. Then it
 //! believes that your machine is a single node.
+//!
+//! # How to check your service
+//!
+//! First check your machine alone, with crashes. That search is small, and tries a crash between any two writes. The manual's
+//! page "Check a protocol of your own" then has a cluster of three replicas to copy.
 #![doc = include_str!("example.md")]
 
 pub mod config;

@@ -7,11 +7,13 @@ use std::fs;
 use crate::links::root;
 
 /// `cargo test` builds these files, except for `abd` and `bug-hunt`, which `.ci/run` compiles.
-const COMPILED: [&str; 12] = [
+const COMPILED: [&str; 14] = [
     "examples/election.rs",
     "crates/host/tests/runner/manual.rs",
+    "crates/check/examples/cron.rs",
     "crates/check/examples/lease.rs",
     "crates/check/examples/voter.rs",
+    "tests/check/service.rs",
     "tests/check/voter.rs",
     "examples/abd/src/lib.rs",
     "examples/abd/src/main.rs",
@@ -22,9 +24,10 @@ const COMPILED: [&str; 12] = [
     "examples/bug-hunt/src/yrs.rs",
 ];
 
-const PAGES: [&str; 11] = [
+const PAGES: [&str; 12] = [
     "README.md",
     "docs/library/choosing.md",
+    "docs/library/combine-machines.md",
     "docs/library/election.md",
     "docs/library/contract-net.md",
     "docs/library/election-on-tokio.md",

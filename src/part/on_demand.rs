@@ -7,14 +7,17 @@ use crate::machine::{Event, Machine};
 use crate::outbox::{Op, Outbox};
 use crate::relabel::{Relabel, Renaming};
 
-/// Runs the machine `M` from each [`Switch::Start`] to the next [`Switch::Stop`]. Use it as a [`Part`](crate::part::Part), with
-/// `()` as its configuration. After a restart of the node, `M` is stopped.
+/// Runs the machine `M` from each [`Switch::Start`] to the next [`Switch::Stop`]. Use it as a [`Part`](crate::part::Part).
+/// `OnDemand` itself has no configuration, because each start brings one for `M`. After a restart of the node, `M` is stopped.
 ///
 /// To `M`, a stop is a crash between two steps. It keeps its disk, loses its memory and its timers, and gets no messages or inputs
-/// until the next start. It emits no last output, so the outer machine must end any work that `M` has ordered.
+/// until the next start. `M` is not told of the stop, so the outer machine must end any work that `M` has ordered. If a reaction to
+/// one of its outputs stops `M`, the remaining effects of that step are still passed on.
 ///
-/// Each step ends with a sync if it has written anything, because the next start takes the disk for durable. So `M` must not wait
-/// for the host to report a write of [`record_behind`](crate::Persistent::record_behind).
+/// `M` must not use [`record_behind`](crate::Persistent::record_behind) and wait for the host's report. The next run must find a
+/// durable disk, so each step ends with a sync of such writes, and a host need not report those.
+///
+/// Each run has a new [number](Self::runs). So a search ends only if you limit the starts, or bound that number.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OnDemand<M: Machine> {
     state: State<M, M::Durable>,
@@ -52,7 +55,7 @@ pub enum Switch<C, I> {
 pub struct TimerOfRun<T> {
     /// The number of the run, which counts from 1 after each restart of the node.
     pub run: u64,
-    /// The machine's own timer, which decides the duration.
+    /// The machine's own timer. The host runs it for as long as it would without `OnDemand`.
     pub timer: T,
 }
 
@@ -99,6 +102,11 @@ impl<M: Machine> OnDemand<M> {
             State::Running(machine) => Some(machine),
             State::Stopped(_) => None,
         }
+    }
+
+    /// How often the machine has been started since the node's restart.
+    pub fn runs(&self) -> u64 {
+        self.run
     }
 
     fn start(&mut self, config: M::Config) {

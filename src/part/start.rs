@@ -10,6 +10,7 @@ use crate::part::wiring::{Part, Wiring};
 /// Starts a machine that has parts. Call it in [`Machine::restart`], and let `build` create each part with [`Parts::restart`].
 ///
 /// Once the machine is complete, `begin` passes on the first effects of its parts, in the order of their creation.
+/// [The module's example](crate::part) has a complete machine.
 ///
 /// ```
 /// # use althing::{Machine, Outbox, part::{self, Part, Wiring}};
@@ -32,7 +33,7 @@ use crate::part::wiring::{Part, Wiring};
 /// ```
 ///
 /// # Panics
-/// If two wirings lead to the same part, and in the same case as [`Wiring::step`].
+/// If two wirings lead to the same part, or if two parts that arm timers at their start share a timer variant.
 pub fn begin<Outer: Machine>(
     out: &mut Outbox<Outer>,
     build: impl FnOnce(&mut Parts<Outer>) -> Outer,

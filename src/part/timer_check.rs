@@ -11,7 +11,7 @@ pub(super) trait Sibling: Sync {
     /// The name of the machine in the sibling's part.
     fn machine(&self) -> &'static str;
 
-    /// Whether this wiring also produces `wrapped`, which is what the asking part's wiring has made of `timer`.
+    /// Another part has armed `timer`, which its wiring has turned into `wrapped`. Returns whether this wiring produces `wrapped` too.
     fn shares_variant(&self, outer: &mut dyn Any, timer: &dyn Any, wrapped: &dyn Any) -> bool;
 }
 

@@ -22,7 +22,7 @@ macro_rules! tuple_of_disks {
             }
         }
 
-        /// Large disks still travel in pieces: each piece of the tuple has the next piece of each disk.
+        /// A tuple of disks is a disk. In a snapshot or a backup, each [piece](Durable::part_after) has the next piece of each disk.
         impl<$($disk: Durable),+> Durable for ($($disk,)+) {
             type Write = $write<$($disk::Write),+>;
 

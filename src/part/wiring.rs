@@ -8,12 +8,13 @@ use core::ops::Deref;
 use crate::machine::{Event, Machine, WriteOf};
 use crate::node::NodeId;
 use crate::outbox::{Op, Outbox};
+use crate::part::on_demand::TimerOfRun;
 use crate::part::timer_check::{Sibling, Siblings};
 use crate::relabel::{Relabel, Renaming};
 
 /// A machine inside another one. Create it within [`begin`](crate::part::begin).
 ///
-/// A `Part` dereferences to its machine, so you can read the machine, and step a copy of it:
+/// A `Part` dereferences to its machine, so you can read the machine, and even step a copy to see what it would do:
 ///
 /// ```
 /// # use althing::{Event, Machine, Outbox, part::Part};
@@ -22,7 +23,7 @@ use crate::relabel::{Relabel, Renaming};
 /// }
 /// ```
 ///
-/// Only its [`Wiring`] can step the part itself, so none of its effects can get lost:
+/// Only [`Wiring::step`] can step the part itself, so none of its effects can get lost:
 ///
 /// ```compile_fail,E0596
 /// # use althing::{Event, Machine, Outbox, part::Part};
@@ -51,7 +52,7 @@ enum Phase {
     Idle,
     /// The outer machine is handling the effects in the queue.
     Passing,
-    /// Like `Passing`, but a reaction has stepped the part again, so the queue has no writes.
+    /// Like `Passing`, but a reaction has stepped the part again, so all queued writes have been passed on early.
     Reentered,
 }
 
@@ -61,14 +62,15 @@ enum Phase {
 /// and output, in order. Their effects wait for the writes that the part has made before that message or output. A reaction may
 /// step any part, including this one.
 ///
-/// A reaction that reads a part sees its state at the end of the step, which can include later writes. So take what you
-/// tell others from the message or the output.
+/// A reaction that reads a part sees its state at the end of the step. That state can include later writes, for which the reaction
+/// does not wait. So a reaction should send only facts that it has from the message or the output.
 pub struct Wiring<Outer: Machine, M: Machine> {
     /// Returns the field that holds the part.
     pub part: fn(&mut Outer) -> &mut Part<M>,
     /// Wraps a write of the part.
     pub write: fn(WriteOf<M>) -> WriteOf<Outer>,
-    /// Wraps a timer of the part. Give each part its own variant, even if it arms no timer.
+    /// Wraps a timer of the part. Give each part its own variant. To find a shared variant, the module may also call this
+    /// function with another part's timer of the same type.
     pub timer: fn(M::Timer) -> Outer::Timer,
     /// Handles a message that the part sends to a node. If that can be this node, call [`deliver`].
     pub send: fn(&mut Outer, NodeId, M::Message, &mut Outbox<Outer>),
@@ -78,6 +80,9 @@ pub struct Wiring<Outer: Machine, M: Machine> {
 
 /// Sends a message of the machine `outer`, which runs on the node `from`. No host delivers a message from a node to itself, so if
 /// `to` is `from`, the machine handles the message at once. That is how a part reaches another part on the same node.
+///
+/// Such a message passes through the outer machine's `step`, and is never lost. So two parts that always answer each other never
+/// finish their step.
 pub fn deliver<Outer: Machine>(
     outer: &mut Outer,
     from: NodeId,
@@ -96,11 +101,11 @@ impl<Outer: Machine, M: Machine> Wiring<Outer, M> {
     /// Gives the part an event, and passes on its effects. Whatever you emit afterwards waits for the part's writes, except for
     /// those of [`record_behind`](crate::Persistent::record_behind).
     ///
-    /// If you call this within a reaction to the same part, it returns before the new messages and outputs are handled. Those
-    /// follow the remaining ones of the earlier step.
+    /// If you call this within a reaction to the same part, it returns before the new messages and outputs are handled. Their
+    /// reactions run after those to the earlier step.
     ///
     /// # Panics
-    /// When the part arms its first timer, if it shares its [`timer`](Self::timer) variant with another part.
+    /// If two parts share a [`timer`](Self::timer) variant, at the latest when each has armed its first timer.
     #[inline]
     pub fn step(&self, outer: &mut Outer, event: Event<M>, out: &mut Outbox<Outer>) {
         let part = (self.part)(outer);
@@ -189,9 +194,16 @@ impl<Outer: Machine, M: Machine> Sibling for Wiring<Outer, M> {
     fn shares_variant(&self, outer: &mut dyn Any, timer: &dyn Any, wrapped: &dyn Any) -> bool {
         // A part may have moved to a machine of another type, which its former siblings cannot read.
         let Some(outer) = outer.downcast_mut() else { return false };
+        let first_timer = (self.part)(outer).first_timer;
 
-        // If both parts have one type of timer, this wiring can wrap the other part's timer.
-        let samples = [timer.downcast_ref().copied(), (self.part)(outer).first_timer];
+        // A machine without timers usually has `()` as their type, and its wiring may be unable to wrap one.
+        let is_placeholder = timer.is::<()>() || timer.is::<TimerOfRun<()>>();
+        if is_placeholder && first_timer.is_none() {
+            return false;
+        }
+
+        // If both parts have one type of timer, this wiring can also wrap the other part's timer.
+        let samples = [first_timer, timer.downcast_ref().copied()];
         samples.into_iter().flatten().any(|sample| wrapped.downcast_ref() == Some(&(self.timer)(sample)))
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use althing::observe::{History, Step};
 use althing::raft::{self, Command, Membership};
 use althing::replicated::{self, Input, Output, Replicated, Timer};
 use althing::{Durable, Event, Machine, NodeId, NodeSet, Op, Outbox, Persistent};
@@ -105,44 +106,49 @@ fn alone(writes_twice: bool) -> Cluster<Queue> {
 
 type Replica = Replicated<Queue>;
 
+/// Node 0 leads at first, and this node can replace it.
+const SUCCESSOR: u32 = 1;
+
+/// For a step that answers without a write, the leader confirms its leadership in a ReadIndex round. Each round has a new number,
+/// so only this bound ends the search. Raise it if one request takes more such steps of your machine.
+const MAX_READ_ROUNDS: u64 = 1;
+
 const ELECTION_TIMEOUT: Event<Replica> = Event::Timer(Timer::Raft(raft::Timer::Election));
 
 fn configs(writes_twice: bool) -> impl Iterator<Item = replicated::Config<Queue>> {
     let replicas = NodeSet::first(3);
     let members = Membership::new(replicas, NodeSet::EMPTY).expect("there are voters");
 
-    // These two options only keep a leader in office, and they add many states.
+    // Pre-vote and check-quorum would add many states, and they only decide when the leader changes.
     let options = raft::Options { pre_vote: false, check_quorum: false, ..raft::Options::default() };
     // With more entries in a message, the writes of a step would always travel together, and the check would miss the bug.
-    let limits = raft::Limits { message_entries: 1, ..raft::Limits::default() };
+    let log_limits = raft::Limits { message_entries: 1, ..raft::Limits::default() };
+    // The leader takes no request or message while an earlier step waits. Otherwise each repetition would add a waiting answer.
+    let replica_limits = replicated::Limits { waiting: 1, ..replicated::Limits::default() };
 
     replicas.iter().map(move |id| {
-        let server = raft::Config::new(id, members).with_options(options).with_limits(limits);
-        replicated::Config::new(server, writes_twice)
+        let server = raft::Config::new(id, members).with_options(options).with_limits(log_limits);
+        replicated::Config::new(server, writes_twice).with_limits(replica_limits)
     })
 }
 
-/// Three replicas and one task. Node 0 leads at first, and node 1 can replace it.
-fn replicated(writes_twice: bool) -> Cluster<Replica> {
-    let [first, successor] = [0, 1].map(|id| NodeId::new(id).expect("the number is small"));
-
-    Cluster::<Replica>::new(configs(writes_twice))
-        .prologue([(first, ELECTION_TIMEOUT)])
+/// Three replicas and one task, which a client can send any number of times.
+fn replicated(writes_twice: bool) -> Cluster<Replica, SuccessorAnswers> {
+    Cluster::<Replica, SuccessorAnswers>::new(configs(writes_twice))
+        .prologue([(NodeId::new(0).expect("0 is a server's number"), ELECTION_TIMEOUT)])
         .inputs([Input::one(Task(1))])
-        .environment(move |replica, event| match event {
+        // The environment limits only timers and inputs. Messages can always arrive.
+        .environment(|replica, event| match event {
             Event::Timer(Timer::Raft(_)) => {
-                *event == ELECTION_TIMEOUT
-                    && replica.raft().id() == successor
-                    && replica.raft().term().get() < 2
+                let raft = replica.raft();
+                *event == ELECTION_TIMEOUT && raft.id().get() == SUCCESSOR && raft.term().get() < 2
             }
             _ => replica.machine().is_some(),
         })
         // The check of the queue alone covers crashes, and here they would multiply the states.
         .crashes(0)
-        // Each repeated request or message adds an answer that waits, and begins a ReadIndex round.
-        .bound_states("one waiting effect", |replica| replica.waiting() <= 1)
-        .bound_states("one ReadIndex round", |replica| {
-            replica.raft().leading().is_none_or(|leading| leading.reads().round() <= 1)
+        .bound_states("ReadIndex rounds", |replica| {
+            replica.raft().leading().is_none_or(|leading| leading.reads().round() <= MAX_READ_ROUNDS)
         })
         .each_step("AcceptedIsQueued", |step| {
             step.performed.iter().all(|op| match op {
@@ -150,10 +156,21 @@ fn replicated(writes_twice: bool) -> Cluster<Replica> {
                 _ => true,
             })
         })
-        .sometimes("the successor has the task", move |view| {
-            let mut leaders = view.machines().filter(|replica| replica.machine().is_some());
-            leaders.any(|leader| leader.raft().id() == successor && has_queued(leader, Task(1)))
-        })
+        // This fails if the bounds end every run before the successor has accepted the task a second time.
+        .sometimes("the successor accepts a repetition", |view| view.history().0 == 2)
+}
+
+/// How often the successor has accepted the task, up to two times.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct SuccessorAnswers(u8);
+
+impl History<Replica> for SuccessorAnswers {
+    fn observe(&mut self, step: &Step<'_, Replica>) {
+        let accepts = |op: &Op<Replica>| matches!(op, Op::Output(Output::Machine(Accepted(_))));
+        if step.node.get() == SUCCESSOR && self.0 < 2 && step.performed.iter().any(accepts) {
+            self.0 += 1;
+        }
+    }
 }
 
 fn has_queued(replica: &Replica, task: Task) -> bool {

@@ -7,13 +7,12 @@ use std::fs;
 use crate::links::root;
 
 /// `cargo test` builds these files, except for `abd` and `bug-hunt`, which `.ci/run` compiles.
-const COMPILED: [&str; 14] = [
+const COMPILED: [&str; 13] = [
     "examples/election.rs",
     "crates/host/tests/runner/manual.rs",
     "crates/check/examples/cron.rs",
     "crates/check/examples/lease.rs",
     "crates/check/examples/voter.rs",
-    "tests/check/service.rs",
     "tests/check/voter.rs",
     "examples/abd/src/lib.rs",
     "examples/abd/src/main.rs",

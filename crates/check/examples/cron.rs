@@ -70,7 +70,7 @@ impl Machine for Cron {
 pub(crate) struct Node {
     election: Part<Election>,
     cron: Part<OnDemand<Cron>>,
-    /// The mistake that the check must catch. Delete this field from your copy.
+    /// Turns on the mistake that the check must catch. A real node has no such field.
     never_stops: bool,
 }
 

@@ -83,6 +83,8 @@ impl Host {
             self.perform(op);
         }
 
+        assert_eq!(self.pair.right.runs(), self.twin.run);
+
         let mut disk = self.disk;
         self.unsynced.iter().for_each(|write| disk.apply(write));
         assert_eq!(disk, self.pair.durable(), "a write is lost or out of order");

@@ -36,6 +36,8 @@ struct Alarms {
     first: Part<Alarm<u8>>,
     second: Part<Alarm<u8>>,
     third: Part<Alarm<()>>,
+    /// It never arms a timer.
+    silent: Part<Alarm<()>>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -61,6 +63,8 @@ const THIRD: Wiring<Alarms, Alarm<()>> = Wiring {
     send: |_, _, (), _| {},
     output: |_, (), _| {},
 };
+const SILENT: Wiring<Alarms, Alarm<()>> =
+    Wiring { part: |alarms| &mut alarms.silent, timer: |()| unreachable!("it arms no timer"), ..THIRD };
 
 /// The tests start it and step its parts themselves, with the wirings that they choose.
 impl Machine for Alarms {
@@ -85,11 +89,12 @@ fn start(second: &'static Wiring<Alarms, Alarm<u8>>, third: &'static Wiring<Alar
         first: parts.restart(&FIRST, (), ()),
         second: parts.restart(second, (), ()),
         third: parts.restart(third, (), ()),
+        silent: parts.restart(&SILENT, (), ()),
     })
 }
 
 #[test]
-fn parts_of_one_type_with_variants_of_their_own_can_arm_equal_timers() {
+fn parts_can_arm_equal_timers_and_a_part_without_timers_needs_no_variant() {
     let mut out = Outbox::new();
     let mut alarms = Alarms::restart((), (), &mut out);
 

@@ -72,7 +72,7 @@ pub(super) fn misdirected(node: NodeId, message: &dyn Debug, to: NodeId, nodes: 
     if to == node {
         return format!(
             "{node} sends {message:?} to itself, but no host delivers such a message; handle it in the same step \
-             instead, and send only to the other nodes"
+             instead, and send only to the other nodes. In a `Wiring`, `part::deliver` does that"
         );
     }
     let all = NodeSet::first(nodes as u8);
@@ -83,7 +83,8 @@ pub(super) fn misdirected(node: NodeId, message: &dyn Debug, to: NodeId, nodes: 
 pub(super) fn unrecorded(node: NodeId, durable: &dyn Debug, disk: &dyn Debug) -> String {
     format!(
         "durable() of {node} returns {durable:?}, but its writes leave {disk:?} on the disk; \
-         change durable state only with Persistent::record"
+         change durable state only with Persistent::record. If the disk is a tuple, also check that each `Wiring`, \
+         restart() and durable() use the same field for a part"
     )
 }
 

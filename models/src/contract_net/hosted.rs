@@ -118,7 +118,7 @@ impl<R: Rules> Hosted<R> {
 
 fn forward<R: Rules>(mut inner: Outbox<Node<R>>, out: &mut Outbox<Hosted<R>>) {
     for op in inner.drain() {
-        out.push(match op {
+        out.relay(match op {
             Op::Write(write) => Op::Write(write),
             Op::Sync => Op::Sync,
             Op::Send { to, message } => Op::Send { to, message },

@@ -186,8 +186,8 @@ impl<R: Rules> Voter<R> {
         }
         for op in ops.drain() {
             match op {
-                Op::Write(disk) => out.push(Op::Write(disk)),
-                Op::Sync => out.push(Op::Sync),
+                Op::Write(disk) => out.relay(Op::Write(disk)),
+                Op::Sync => out.relay(Op::Sync),
                 Op::Send { to, message } => out.send(to, message),
                 Op::Arm(timer) => {
                     self.takes_part |= Timer::Server(timer) == ELECTION;
@@ -249,7 +249,7 @@ pub(crate) fn is_of_failover(message: &Message) -> bool {
 }
 
 fn lose<R: Rules>(ops: &mut Outbox<Leadership<R>>, is_lost: fn(&Op<Leadership<R>>) -> bool) {
-    std::mem::take(ops).drain().filter(|op| !is_lost(op)).for_each(|op| ops.push(op));
+    std::mem::take(ops).drain().filter(|op| !is_lost(op)).for_each(|op| ops.relay(op));
 }
 
 impl Settings {

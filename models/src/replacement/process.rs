@@ -233,8 +233,8 @@ impl<R: Rules> Process<R> {
         }
         for op in ops.drain() {
             match op {
-                Op::Write(disk) => out.push(Op::Write(Write::Server(disk))),
-                Op::Sync => out.push(Op::Sync),
+                Op::Write(disk) => out.relay(Op::Write(Write::Server(disk))),
+                Op::Sync => out.relay(Op::Sync),
                 Op::Send { to, message } => self.send(to, message, out),
                 Op::Arm(timer) => {
                     self.takes_part |= Timer::Server(timer) == ELECTION;

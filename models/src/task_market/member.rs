@@ -160,7 +160,7 @@ where
     WriteOf<M>: Into<Write>,
 {
     for op in ops.drain() {
-        out.push(match op {
+        out.relay(match op {
             Op::Write(write) => Op::Write(write.into()),
             Op::Sync => Op::Sync,
             Op::Send { to, message } => Op::Send { to, message },

@@ -128,7 +128,7 @@ impl<M: Machine> Machine for BadNode<M> {
         let mut effects = Outbox::new();
         let machine = M::restart(config, disk, &mut effects);
         for op in effects.drain() {
-            out.push(convert_op(op));
+            out.relay(convert_op(op));
         }
         Self { machine, bug }
     }
@@ -139,7 +139,7 @@ impl<M: Machine> Machine for BadNode<M> {
 
     fn step(&mut self, event: Event<Self>, out: &mut Outbox<Self>) {
         for op in (self.bug)(&mut self.machine, unwrap_event(event)) {
-            out.push(convert_op(op));
+            out.relay(convert_op(op));
         }
     }
 }

@@ -14,10 +14,10 @@ use crate::relabel::{Relabel, Renaming};
 /// until the next start. `M` is not told of the stop, so the outer machine must end any work that `M` has ordered. If a reaction to
 /// one of its outputs stops `M`, the remaining effects of that step are still passed on.
 ///
-/// `M` must not use [`record_behind`](crate::Persistent::record_behind) and wait for the host's report. The next run must find a
-/// durable disk, so each step ends with a sync of such writes, and a host need not report those.
+/// Writes of [`record_behind`](crate::Persistent::record_behind) are synced at the end of their step, because the next run assumes
+/// that its disk is durable. A host need not acknowledge synced writes, so `M` must not wait for an acknowledgement.
 ///
-/// Each run has a new [number](Self::runs). So a search ends only if you limit the starts, or bound that number.
+/// Each start increments [a counter](Self::runs). To keep a model checker's search finite, limit the starts or bound that counter.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OnDemand<M: Machine> {
     state: State<M, M::Durable>,

@@ -15,7 +15,7 @@ pub(super) trait Sibling: Sync {
     fn shares_variant(&self, outer: &mut dyn Any, timer: &dyn Any, wrapped: &dyn Any) -> bool;
 }
 
-/// The wirings of a part's siblings. They are constants and no state, so all values of this type are equal.
+/// The wirings of a part's siblings. They are constants, not state, so all values of this type are equal.
 #[derive(Clone, Default)]
 pub(super) struct Siblings(pub(super) Vec<&'static dyn Sibling>);
 

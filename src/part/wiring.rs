@@ -14,7 +14,7 @@ use crate::relabel::{Relabel, Renaming};
 
 /// A machine inside another one. Create it within [`begin`](crate::part::begin).
 ///
-/// A `Part` dereferences to its machine, so you can read the machine, and even step a copy to see what it would do:
+/// A `Part` dereferences to its machine, so you can read the machine's state or clone it:
 ///
 /// ```
 /// # use althing::{Event, Machine, Outbox, part::Part};
@@ -81,8 +81,8 @@ pub struct Wiring<Outer: Machine, M: Machine> {
 /// Sends a message of the machine `outer`, which runs on the node `from`. No host delivers a message from a node to itself, so if
 /// `to` is `from`, the machine handles the message at once. That is how a part reaches another part on the same node.
 ///
-/// Such a message passes through the outer machine's `step`, and is never lost. So two parts that always answer each other never
-/// finish their step.
+/// Such a message passes through the outer machine's `step`, and is never lost. If two parts always answer each other, that
+/// `step` never returns.
 pub fn deliver<Outer: Machine>(
     outer: &mut Outer,
     from: NodeId,
@@ -101,8 +101,8 @@ impl<Outer: Machine, M: Machine> Wiring<Outer, M> {
     /// Gives the part an event, and passes on its effects. Whatever you emit afterwards waits for the part's writes, except for
     /// those of [`record_behind`](crate::Persistent::record_behind).
     ///
-    /// If you call this within a reaction to the same part, it returns before the new messages and outputs are handled. Their
-    /// reactions run after those to the earlier step.
+    /// If you call this within a reaction to the same part, the new messages and outputs are queued. They are handled after this
+    /// call returns, once the earlier step's effects have been handled.
     ///
     /// # Panics
     /// If two parts share a [`timer`](Self::timer) variant, at the latest when each has armed its first timer.
@@ -176,7 +176,7 @@ impl<Outer: Machine, M: Machine> Wiring<Outer, M> {
     fn arm(&self, outer: &mut Outer, timer: M::Timer, out: &mut Outbox<Outer>) {
         let wrapped = (self.timer)(timer);
 
-        // A variant can only be compared through a value, and the first timer is the first such value.
+        // Comparing two wirings needs a timer value, so the check runs when the part arms its first timer.
         let part = (self.part)(outer);
         if let Some(siblings) = part.siblings.take() {
             part.first_timer = Some(timer);
@@ -196,7 +196,7 @@ impl<Outer: Machine, M: Machine> Sibling for Wiring<Outer, M> {
         let Some(outer) = outer.downcast_mut() else { return false };
         let first_timer = (self.part)(outer).first_timer;
 
-        // A machine without timers usually has `()` as their type, and its wiring may be unable to wrap one.
+        // A machine without timers usually declares `Timer = ()`, and its wiring's `timer` function may panic if it is called.
         let is_placeholder = timer.is::<()>() || timer.is::<TimerOfRun<()>>();
         if is_placeholder && first_timer.is_none() {
             return false;

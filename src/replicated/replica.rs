@@ -22,7 +22,7 @@ impl<M: Machine<Durable: Durable<Write: Command>>> Replicable for M {}
 
 /// A replica of the machine `M`. [The module's page](crate::replicated) shows how to use it.
 ///
-/// Each write of `M` is atomic, but a step is not: a new leader may have only the first of a step's writes.
+/// Each write of `M` is atomic, but a step is not: a new leader may have only a prefix of a step's writes.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Replicated<M: Replicable, R = Published> {
     pub(super) config: Config<M, R>,

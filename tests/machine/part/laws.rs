@@ -31,7 +31,7 @@ struct Crash {
     surviving_writes: Index,
 }
 
-/// A host that runs a pair beside its twin, and asserts the laws at each operation.
+/// A host that runs `Pair`, compares it with the naive `Twin`, and checks the module's guarantees after each step.
 struct Host {
     scripts: Scripts,
     pair: Pair,

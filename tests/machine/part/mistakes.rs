@@ -1,4 +1,4 @@
-//! Wirings that are wrong. `tests/check/part.rs` shows such a mistake to both checkers.
+//! Tests that incorrect wirings panic. `tests/check/part.rs` tests that both checkers report a shared timer variant.
 
 use std::marker::PhantomData;
 

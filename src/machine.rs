@@ -116,9 +116,36 @@ pub trait Durable: Value + Default {
     /// state like this, without the memory for a copy.
     #[doc(hidden)]
     fn all_parts_pass(&self, test: &dyn Fn(&Self) -> bool) -> bool {
-        core::iter::successors(self.part_after(None), |part| self.part_after(Some(part)))
-            .all(|part| test(&part))
+        parts(self).all(|part| test(&part))
     }
+
+    /// Whether adding up the parts leaves only the last one, although the state has more. It stops as soon as two parts are
+    /// merged, so it never builds a copy of a state that has many.
+    #[doc(hidden)]
+    fn keeps_only_last_part(&self) -> bool {
+        let mut sum = Self::default();
+        for part in parts(self) {
+            sum.add_part(part.clone());
+            if sum != part {
+                return false;
+            }
+        }
+        sum != *self
+    }
+
+    /// Like `keeps_only_last_part`, for a receiver that has only parts. `self` is the sum of the parts up to `latest`.
+    #[doc(hidden)]
+    fn has_lost_parts(&self, first: &Self, previous: &Self, latest: &Self) -> bool {
+        // Without `add_part`, the state equals its latest part. So may a correct state, if the earlier parts had only a header.
+        // But that state can still be split into those parts.
+        let has_earlier_parts =
+            || self.part_after(None).as_ref() == Some(first) && parts(self).any(|kept| kept == *previous);
+        self == latest && *previous != Self::default() && !has_earlier_parts()
+    }
+}
+
+fn parts<D: Durable>(state: &D) -> impl Iterator<Item = D> {
+    core::iter::successors(state.part_after(None), |part| state.part_after(Some(part)))
 }
 
 /// No disk, for a machine that forgets everything in a crash.

@@ -42,6 +42,15 @@ macro_rules! tuple_of_disks {
                     self.$index.add_part(part.$index);
                 })+
             }
+
+            // Each disk is judged alone, because the merged pieces of one disk would hide that another one has lost some.
+            fn keeps_only_last_part(&self) -> bool {
+                $(self.$index.keeps_only_last_part())||+
+            }
+
+            fn has_lost_parts(&self, first: &Self, previous: &Self, latest: &Self) -> bool {
+                $(has_lost_pieces(&self.$index, &first.$index, &previous.$index, &latest.$index))||+
+            }
         }
     };
 }
@@ -62,6 +71,15 @@ fn piece_after<D: Durable>(disk: &D, before: Option<&D>) -> D {
         next = disk.part_after(Some(&empty));
     }
     next.unwrap_or_default()
+}
+
+/// A tuple skips a disk's empty pieces, so `first` need not be the piece with which the disk itself begins.
+fn has_lost_pieces<D: Durable>(sum: &D, first: &D, previous: &D, latest: &D) -> bool {
+    let begins_empty = sum == latest && sum.part_after(None).is_some_and(|piece| is_empty(&piece));
+    if begins_empty && piece_after(sum, None) == *first {
+        return sum.has_lost_parts(&D::default(), previous, latest);
+    }
+    sum.has_lost_parts(first, previous, latest)
 }
 
 fn is_empty<D: Durable>(disk: &D) -> bool {

@@ -1,7 +1,5 @@
 //! Shortens the log, and sends the state to followers that need entries which are gone.
 
-use core::iter::successors;
-
 use crate::machine::{Durable, Event};
 use crate::node::NodeId;
 use crate::outbox::Writes;
@@ -106,7 +104,7 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         let state = self.saved.state.state();
         let is_last = state.part_after(Some(&sending.part)).is_none();
         // Only the sender has the whole state, so only it can tell that the parts don't add up.
-        if sending.number == 0 && !is_last && keeps_only_last_part(state) {
+        if sending.number == 0 && !is_last && state.keeps_only_last_part() {
             return self.refuse(Request::Message(to), Refusal::AddPartMissing, out);
         }
 
@@ -213,19 +211,6 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         self.counted = Counted { through: commit, bytes: self.counted.bytes.saturating_add(more) };
         self.counted.bytes
     }
-}
-
-/// Whether adding up the parts leaves only the last one, although the state has more. It stops as soon as two parts are
-/// merged, so it never builds a copy of a state that has many.
-fn keeps_only_last_part<D: Durable>(state: &D) -> bool {
-    let mut sum = D::default();
-    for part in successors(state.part_after(None), |part| state.part_after(Some(part))) {
-        sum.add_part(part.clone());
-        if sum != part {
-            return false;
-        }
-    }
-    sum != *state
 }
 
 /// The follower's part.

@@ -38,9 +38,52 @@ impl Durable for Counts {
     }
 }
 
+/// Travels in pieces of one number, but lacks `add_part`.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct Forgetful(Counts);
+
+impl Durable for Forgetful {
+    type Write = u8;
+
+    fn apply(&mut self, number: &u8) {
+        self.0.apply(number);
+    }
+
+    fn part_after(&self, before: Option<&Self>) -> Option<Self> {
+        self.0.part_after(before.map(|piece| &piece.0)).map(Self)
+    }
+}
+
+/// Whether the sender of a snapshot and the reader of a backup each notice that pieces get lost, and whether any do.
+fn losses<D: Durable>(disk: &D) -> [bool; 3] {
+    let pieces: Vec<_> = successors(disk.part_after(None), |piece| disk.part_after(Some(piece))).collect();
+    let mut sum = D::default();
+    let mut previous = D::default();
+    let mut is_noticed = false;
+    for piece in &pieces {
+        sum.add_part(piece.clone());
+        is_noticed |= sum.has_lost_parts(&pieces[0], &previous, piece);
+        previous = piece.clone();
+    }
+    [disk.keeps_only_last_part(), is_noticed, sum != *disk]
+}
+
 type Disk = (Counts, Log, (), (Counts, Log));
 
 proptest! {
+    #[test]
+    fn a_missing_add_part_is_noticed_whatever_the_other_disks_hold(
+        correct in vec(0..6_u8, 0..5), whole in vec(any::<u32>(), 0..2), faulty in vec(0..6_u8, 0..5)
+    ) {
+        let mut disk = <(Counts, (Log, Forgetful))>::default();
+        correct.iter().for_each(|write| disk.0.apply(write));
+        whole.iter().for_each(|write| disk.1.0.apply(write));
+        faulty.iter().for_each(|write| disk.1.1.apply(write));
+
+        let has_several_pieces = disk.1.1.0.0.len() > 1;
+        prop_assert_eq!(losses(&disk), [has_several_pieces; 3]);
+    }
+
     #[test]
     fn a_tuple_keeps_its_disks_apart_and_travels_in_pieces(
         first in vec(0..6_u8, 0..5), second in vec(any::<u32>(), 0..2), last in vec(0..6_u8, 0..5)

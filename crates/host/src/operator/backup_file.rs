@@ -184,13 +184,8 @@ impl<'a> Reader<'a> {
             let part: D = self.decode(&mut decoder, &bytes)?;
             state.add_part(part.clone());
 
-            // Without `add_part`, the state equals its latest part. So may a correct state, if the earlier parts had only a header.
-            // But that state can still be split into those parts.
             let first = first.get_or_insert_with(|| part.clone());
-            let has_earlier_parts = || {
-                state.part_after(None).as_ref() == Some(first) && parts(&state).any(|kept| kept == previous)
-            };
-            if state == part && previous != D::default() && !has_earlier_parts() {
+            if state.has_lost_parts(first, &previous, &part) {
                 let problem =
                     "has several parts, but each replaces the earlier ones: implement `Durable::add_part`";
                 return Err(invalid(self.path, problem));

@@ -26,6 +26,9 @@ pub struct Config<R = Published> {
     #[relabel(keep)]
     pub(crate) options: Options,
     #[relabel(keep)]
+    #[cfg_attr(feature = "serde", serde(default))]
+    pub(crate) priority: u8,
+    #[relabel(keep)]
     #[cfg_attr(feature = "serde", serde(skip))]
     pub(crate) rules: R,
 }
@@ -99,7 +102,9 @@ impl Config {
     /// A server with default limits and options. `initial` is the membership with which the cluster began. A
     /// server that joins later may use [`Membership::UNKNOWN`]: it learns the membership from the leader.
     pub fn new(id: NodeId, initial: Membership) -> Self {
-        Self { id, initial, limits: Limits::default(), options: Options::default(), rules: Published }
+        let limits = Limits::default();
+        let options = Options::default();
+        Self { id, initial, limits, options, priority: 0, rules: Published }
     }
 }
 
@@ -116,11 +121,23 @@ impl<R: Rules> Config<R> {
         Self { options, ..self }
     }
 
+    /// Makes this server a preferred leader. The default priority is 0. It is not stored, so it may change at any restart.
+    ///
+    /// A leader transfers the leadership to the voter with the highest priority above its own, once that voter has kept up
+    /// with the log for fourteen election timeouts. That also undoes a transfer to a lower priority. If such a transfer fails,
+    /// the leader reports [`Refusal::TimedOut`](crate::raft::Refusal::TimedOut), and the voter must keep up for as long again.
+    ///
+    /// A priority never decides a vote, so any majority still elects a leader.
+    #[must_use]
+    pub fn with_priority(self, priority: u8) -> Self {
+        Self { priority, ..self }
+    }
+
     /// Replaces the rules, so that tests can show what a rule is good for. Production servers use
     /// [`Published`].
     pub fn with_rules<S: Rules>(self, rules: S) -> Config<S> {
-        let Self { id, initial, limits, options, rules: _ } = self;
-        Config { id, initial, limits, options, rules }
+        let Self { id, initial, limits, options, priority, rules: _ } = self;
+        Config { id, initial, limits, options, priority, rules }
     }
 
     /// The server's node number.
@@ -141,5 +158,10 @@ impl<R: Rules> Config<R> {
     /// The options.
     pub const fn options(&self) -> Options {
         self.options
+    }
+
+    /// The [priority](Self::with_priority).
+    pub const fn priority(&self) -> u8 {
+        self.priority
     }
 }

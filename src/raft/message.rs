@@ -76,6 +76,10 @@ pub enum Message<T> {
         answer: Answer,
         /// The round of the message that this answers.
         round: u64,
+        /// The follower's [priority](crate::raft::Config::with_priority).
+        #[relabel(keep)]
+        #[cfg_attr(feature = "serde", serde(default))]
+        priority: u8,
     },
     /// The leader tells a follower that already has its complete log how much is committed. This message has
     /// no answer and is not a heartbeat. If it is lost, the next `Append` says the same.

@@ -19,6 +19,18 @@ pub struct Leading {
     /// transfer is abandoned.
     pub(super) handed_over: bool,
     pub(super) reads: Reads,
+    /// The followers with a priority above 0 that have kept up in the current or the previous election timeout.
+    pub(super) volunteers: NodeMap<Volunteer>,
+}
+
+/// What a leader knows about a follower with a [priority](crate::raft::Config::with_priority).
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Relabel)]
+pub(super) struct Volunteer {
+    pub(super) priority: u8,
+    /// In how many election timeouts in a row it has kept up. They count only if its priority is above the leader's.
+    pub(super) timeouts: u8,
+    /// Whether it has kept up in the current election timeout.
+    pub(super) keeps_up: bool,
 }
 
 impl Leading {

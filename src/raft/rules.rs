@@ -183,6 +183,17 @@ pub trait Rules: election::Rules {
         is_first_request
     }
 
+    /// Thesis 3.10: a leader hands over only to a more suitable server. An equal one would hand the leadership back.
+    fn outranks(&self, volunteer: u8, leader: u8) -> bool {
+        volunteer > leader
+    }
+
+    /// Thesis 3.10: a preferred server takes over only after it has kept up for fourteen election timeouts. If it crashes
+    /// whenever it leads, each crash costs about two timeouts, so the cluster still works over 85 % of the time.
+    fn is_steady(&self, timeouts: u8) -> bool {
+        timeouts >= 14
+    }
+
     /// Thesis 6.4: a leader does not know everything that is committed until it has committed an entry of its
     /// own term. `committed` is the term of the last entry that it knows to be committed.
     fn may_read(&self, committed: Option<Term>, current: Term) -> bool {

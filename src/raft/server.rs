@@ -1,7 +1,7 @@
 //! A Raft server: an election and a log (paper, Figure 2).
 //!
 //! This file contains the server's state, and passes each event to the right function. The functions that
-//! handle log entries are in `replication.rs`. Membership, snapshots, reads and transfers
+//! handle log entries are in `replication.rs`. Membership, snapshots, reads, transfers and priorities
 //! have their own files.
 #![doc = include_str!("hosting.md")]
 
@@ -240,8 +240,9 @@ impl<T: Command, R: Rules> Raft<T, R> {
                 };
                 self.reply(from, answer, round, out);
             }
-            Message::AppendReply { term, answer, round } => {
-                self.handle_append_reply(from, term, answer, round, out)
+            Message::AppendReply { term, answer, round, priority } => {
+                self.handle_append_reply(from, term, answer, round, out);
+                self.note_priority(from, term, priority, out);
             }
             Message::TimeoutNow { term } => self.handle_timeout_now(from, term, out),
             Message::Propose { term, commands } => self.handle_forwarded_proposal(from, term, commands, out),
@@ -270,7 +271,8 @@ impl<T: Command, R: Rules> Raft<T, R> {
 
     fn reply(&self, to: NodeId, answer: Option<Answer>, round: u64, out: &mut impl Effects<Self>) {
         if let Some(answer) = answer {
-            out.send(to, Message::AppendReply { term: self.term(), answer, round });
+            let priority = self.config.priority;
+            out.send(to, Message::AppendReply { term: self.term(), answer, round, priority });
         }
     }
 
@@ -281,7 +283,10 @@ impl<T: Command, R: Rules> Raft<T, R> {
         self.election.handle_timer(timer, &mut ForPart(out));
         match timer {
             Timer::Heartbeat => self.send_heartbeats(out),
-            Timer::Quorum => self.end_transfer(Refusal::TimedOut, out),
+            Timer::Quorum => {
+                self.end_transfer(Refusal::TimedOut, out);
+                self.review_volunteers(out);
+            }
             Timer::Election | Timer::Lease => {}
         }
     }
@@ -331,6 +336,7 @@ impl<T: Command, R: Rules> Raft<T, R> {
             transfer: None,
             handed_over: false,
             reads: Reads::default(),
+            volunteers: NodeMap::new(),
         });
         self.update_followers(out);
         self.append_as_leader(Batch::Noop, out);

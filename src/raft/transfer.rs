@@ -92,8 +92,8 @@ impl<T: Command, R: Rules> Raft<T, R> {
     }
 
     /// The voter among `candidates` to which a leader leaves the cluster when it steps down. Voters that keep up come first,
-    /// and then the one with most of the log. Of those that have as much, it is the target of a transfer, or one that has
-    /// answered lately.
+    /// then the highest priority, and then the one with most of the log. Of those that have as much, it is the target of a
+    /// transfer, or one that has answered lately.
     pub(crate) fn successor(&self, candidates: NodeSet) -> Option<NodeId> {
         let leading = self.leading.as_ref()?;
         // A transfer to a voter that is being removed would be refused.
@@ -107,7 +107,13 @@ impl<T: Command, R: Rules> Raft<T, R> {
             // A follower that was reported as unreachable is probed until it answers again. It may have the longest log,
             // and may have answered just before it died, so this test comes first.
             let keeps_up = progress.mode == Mode::Replicate;
-            (keeps_up, progress.matched, leading.transfer == Some(*node), is_active(*node))
+            (
+                keeps_up,
+                self.priority_of(*node),
+                progress.matched,
+                leading.transfer == Some(*node),
+                is_active(*node),
+            )
         });
         best.map(|(node, _)| node)
     }

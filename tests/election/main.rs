@@ -17,5 +17,6 @@ mod hosted;
 mod inductive;
 mod leadership;
 mod paper;
+mod priorities;
 mod steady;
 mod values;

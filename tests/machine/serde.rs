@@ -168,8 +168,8 @@ fn messages_of_the_log_are_named_after_what_they_do() {
         (Batch::Change(members(2)), raft::Snapshot { last: at(3, 4), membership: members(1) });
     let offered = json!({"last": prev, "membership": listed(1)});
     let reply = |answer, form: Value| {
-        let message = raft::Message::AppendReply { term, answer, round };
-        (message, json!({"append_reply": {"term": 7, "answer": form, "round": 2}}))
+        let message = raft::Message::AppendReply { term, answer, round, priority: 0 };
+        (message, json!({"append_reply": {"term": 7, "answer": form, "round": 2, "priority": 0}}))
     };
     let lacks = Answer::Lacks { prev: Index::new(4), hint: at(1, 2) };
     let forms = [

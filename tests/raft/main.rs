@@ -16,6 +16,7 @@ mod applied;
 mod bad_input;
 mod log;
 mod payload;
+mod priorities;
 mod random;
 mod read_numbers;
 mod safety;

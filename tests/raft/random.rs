@@ -90,6 +90,7 @@ fn message() -> impl Strategy<Value = Message<u8>> {
         term,
         answer,
         round,
+        priority: 0,
     });
     let snapshot = (term(), position(), membership(), round()).prop_map(|(term, last, membership, round)| {
         Message::Snapshot { term, snapshot: Snapshot { last, membership }, round }
@@ -150,7 +151,9 @@ fn in_term(message: Message<u8>, now: Term) -> Message<u8> {
         Message::Append { prev, entries, commit, round, .. } => {
             Message::Append { term: now, prev, entries, commit, round }
         }
-        Message::AppendReply { answer, round, .. } => Message::AppendReply { term: now, answer, round },
+        Message::AppendReply { answer, round, priority, .. } => {
+            Message::AppendReply { term: now, answer, round, priority }
+        }
         Message::Snapshot { snapshot, round, .. } => Message::Snapshot { term: now, snapshot, round },
         Message::Committed { last, .. } => Message::Committed { term: now, last },
         Message::TimeoutNow { .. } => Message::TimeoutNow { term: now },
@@ -269,7 +272,10 @@ impl Host {
                 let (term, round) =
                     (self.server.term(), self.server.leading().map_or(0, |it| it.reads().round()));
                 let answer = Answer::Matches(self.server.log().last().index);
-                self.step(Event::Message { from, message: Message::AppendReply { term, answer, round } })
+                self.step(Event::Message {
+                    from,
+                    message: Message::AppendReply { term, answer, round, priority: 0 },
+                })
             }),
             Act::Crash => {
                 let config = *self.server.config();

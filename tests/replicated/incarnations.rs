@@ -71,7 +71,10 @@ fn leader() -> Replica {
 
 fn acknowledge(leader: &mut Replica, index: u64, round: u64) {
     let answer = Answer::Matches(Index::new(index));
-    leader.hear(1, Message::Raft(raft::Message::AppendReply { term: Term::new(1), answer, round }));
+    leader.hear(
+        1,
+        Message::Raft(raft::Message::AppendReply { term: Term::new(1), answer, round, priority: 0 }),
+    );
 }
 
 fn store(key: u64) -> Event<Replicated<Echo>> {

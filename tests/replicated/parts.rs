@@ -61,7 +61,7 @@ fn received(term: u64, index: u64, parts: u32) -> Message<KeySet> {
 }
 
 fn reply(term: u64, answer: Answer) -> Message<KeySet> {
-    Message::Raft(raft::Message::AppendReply { term: Term::new(term), answer, round: 0 })
+    Message::Raft(raft::Message::AppendReply { term: Term::new(term), answer, round: 0, priority: 0 })
 }
 
 #[test]

@@ -187,7 +187,7 @@ fn message(u: &mut Unstructured<'_>, server: &Server) -> Result<Message<u8>> {
                 1 => Answer::Lacks { prev: index, hint: position(u, log.last())? },
                 _ => Answer::Matches(index),
             };
-            Message::AppendReply { term, answer, round: near(u, round)? }
+            Message::AppendReply { term, answer, round: near(u, round)?, priority: 0 }
         }
         9 => {
             let last = position(u, log.last())?;

@@ -43,13 +43,13 @@ const MACHINES: [Machine; 5] = [
         folder: "src/raft/leadership",
         harness: "models/proof/harness/src/leases/harness.rs",
         entries: "Leadership::restart Leadership::step Config::new Config::with_terms_above Config::with_rules \
-                  Config::with_generation",
+                  Config::with_generation Config::with_priority",
         // Apart from the first, only `step` and `restart` can call these.
         others: "Disk::apply Leadership::start_failover Leadership::note_grant Leadership::report_to \
                  Leadership::end_silence Leadership::count_vacancy Leadership::skip_wait Leadership::volunteer \
                  Leadership::note_volunteer Leadership::hand_over Leadership::hear_resignation Leadership::stand_in \
                  Leadership::announce_stop Leadership::announce_step_down Leadership::end_grace Leadership::help_recover \
-                 Leadership::recover",
+                 Leadership::recover Preference::hear Preference::end_timeout",
     },
     Machine {
         check: "award/methods",

@@ -60,7 +60,9 @@ impl Expected {
                 Message::Vacant(term) if term == now && !self.has_waited => {
                     self.reporters = self.reporters.with(from)
                 }
-                Message::Volunteer(term) if term == now && !self.has_fresh_volunteer => {
+                Message::Volunteer(term) | Message::VolunteerWithPriority(term, _)
+                    if term == now && !self.has_fresh_volunteer =>
+                {
                     self.volunteer = Some(from);
                     self.has_fresh_volunteer = true;
                 }
@@ -140,10 +142,14 @@ fn followers_report<R: Rules>(step: &Step<'_, Voter<R>>, event: &Event<Voter<R>>
     let volunteers = (step.before.is_campaigning && is_heartbeat) || *event == Event::Input(Input::Campaign);
     let reports = [
         (Message::Vacant(after.term()), is_vacant && (is_heartbeat || !before.is_vacant)),
-        (Message::Volunteer(after.term()), volunteers),
+        (after.volunteering(), volunteers),
     ];
     let due = reports.iter().filter(|(_, is_due)| *is_due).filter_map(|(report, _)| Some((leader?, report)));
-    sent(step.performed).filter(|(_, it)| matches!(it, Message::Vacant(_) | Message::Volunteer(_))).eq(due)
+    sent(step.performed)
+        .filter(|(_, it)| {
+            matches!(it, Message::Vacant(_) | Message::Volunteer(_) | Message::VolunteerWithPriority(..))
+        })
+        .eq(due)
 }
 
 /// A winner waits only until a majority has reported a vacancy in its term.
@@ -175,7 +181,11 @@ fn leader_hands_over<R: Rules>(
         before.has_won() && matches!(event, Event::Input(Input::Resign) | Event::Timer(Timer::Work));
     let steps_down = before.has_won()
         && !after.has_won()
-        && matches!(event, Event::Timer(Timer::Server(_)))
+        && matches!(
+            event,
+            Event::Timer(Timer::Server(_))
+                | Event::Message { message: Message::VolunteerWithPriority(..), .. }
+        )
         && after.announces_step_down();
     let stopped =
         handed_over.filter(|it| *event == Event::Timer(Timer::Stop) && before.stopping == Some(*it));

@@ -15,6 +15,7 @@
 //! # What it leaves out
 //!
 //! - **A hand-over among three connected voters**, in the quick profiles. Only a full profile and random walks have one.
+//! - **Priorities among more than two voters.** `tests/election/priorities.rs` and the host's simulation have those.
 //! - **The news of a step-down in the last term.** It is lost, so that no successor begins a further term.
 //!
 //! # Liveness
@@ -26,6 +27,7 @@
 mod failover;
 mod liveness;
 mod mutants;
+mod priority;
 mod properties;
 pub(crate) mod sentences;
 mod transitions;
@@ -67,6 +69,7 @@ bounds! {
         cut: bool = Key::new("1: no message of the election gets from server 0 to the last one, or back", 0, 1, 0),
         fast: u8 = Key::new("the last servers, whose hosts do not lose the messages and timers of the fast failover", 0, 5, 0),
         confirms: bool = Key::new("1: an application says when its work has stopped; needs lingers=1", 0, 1, 0),
+        priorities: u8 = Key::new("0: no priorities; 1: all servers have the same; 2: each has its number; needs two fast servers", 0, 2, 0),
         works: bool = Key::new("for liveness: 1: each candidate wants to lead for longer than a lease, and then resigns", 0, 1, 0),
         endless: bool = Key::new("for replaying a missed goal: 1: timers expire whatever `terms` and `resigns` say", 0, 1, 0),
     }
@@ -110,12 +113,13 @@ pub fn model() -> Model {
         ("restart-other-tokens", Bounds { reconfigures: 2, crashes: 1, ..TWO_MEET }),
         ("restart-other-voters", Bounds { reconfigures: 3, crashes: 1, ..TWO_MEET }),
     ];
-    let quick = [&quick, failover::PROFILES].concat();
+    let quick = [&quick, failover::PROFILES, priority::PROFILES].concat();
     let full = [
         ("hand-over-of-three", Bounds { fast: 3, resigns: true, ..NO_RENEWAL }),
         ("fast-crash", Bounds { fast: 3, crashes: 1, ..NO_RENEWAL }),
         ("three-terms", Bounds { terms: 3, candidates: 3, heartbeats: 0, ..Bounds::DEFAULT }),
     ];
+    let broken_space = |bounds: &Bounds, broken, tamper| space(bounds, broken, broken, tamper);
     crate::omissions::new_model(
         "leadership",
         "an election with leases, as `althing_host::election` runs it",
@@ -126,11 +130,8 @@ pub fn model() -> Model {
     .guarantees("NoOverlap", "one leader at a time while clocks drift", &["nodes", "terms", "crashes"])
     .live(liveness::PROFILES)
     .endless(liveness::endless)
-    .mutants(
-        |bounds, broken, tamper| space(bounds, broken, broken, tamper),
-        mutants::MUTANTS,
-        liveness::MUTANTS,
-    )
+    .mutants(broken_space, mutants::MUTANTS, liveness::MUTANTS)
+    .mutants(broken_space, priority::MUTANTS, &[])
     .explains(crate::sentences::OF_CHECKER)
     .explains(sentences::SHARED)
     .explains(sentences::OWN)
@@ -159,7 +160,7 @@ fn space<R: Rules>(
                 Vote::PreVoteReply { term, granted } | Vote::VoteReply { term, granted },
                 _,
             ) => *term < voter.term() || *term == voter.term() && !granted,
-            Message::Vacant(term) | Message::Volunteer(term) => {
+            Message::Vacant(term) | Message::Volunteer(term) | Message::VolunteerWithPriority(term, _) => {
                 *term < voter.term() && broken != Broken::OldVacancy
             }
             _ => false,
@@ -182,6 +183,8 @@ impl Bounds {
             "cut needs three servers, and works=0"
         } else if self.confirms && !self.lingers {
             "confirms needs lingers=1"
+        } else if self.priorities > 0 && (self.nodes != 2 || self.fast < 2) {
+            "priorities need nodes=2 and fast=2"
         } else if self.terms <= self.above {
             "terms must be greater than above"
         } else {
@@ -197,6 +200,10 @@ impl Bounds {
             Message::Election(..) => is_cut,
             _ => is_cut || !self.is_fast(to),
         }
+    }
+
+    fn priority(self, node: NodeId) -> u8 {
+        if self.priorities == 2 { node.get() as u8 } else { self.priorities }
     }
 
     fn is_fast(self, node: NodeId) -> bool {

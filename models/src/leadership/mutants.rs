@@ -28,6 +28,8 @@ pub(super) enum Broken {
     AgreesWithDisk,
     BreaksSilence,
     IsVacant,
+    Outranks,
+    IsSteady,
     MayHandOver,
     HandOverCovers,
     /// No rule: the wait is 1 % too short.
@@ -107,6 +109,14 @@ impl Rules for Broken {
     fn breaks_silence(&self, granted: Renewal, latest: Renewal) -> bool {
         let is_renewal = granted.term == latest.term && latest.number > 0;
         !(*self == Self::BreaksSilence && is_renewal) && Published.breaks_silence(granted, latest)
+    }
+
+    fn outranks(&self, volunteer: u8, leader: u8) -> bool {
+        *self == Self::Outranks && volunteer == leader || Published.outranks(volunteer, leader)
+    }
+
+    fn is_steady(&self, timeouts: u8) -> bool {
+        *self == Self::IsSteady && timeouts > 0 || Published.is_steady(timeouts)
     }
 
     fn is_vacant(&self, reporters: NodeSet, voters: NodeSet) -> bool {

@@ -75,6 +75,11 @@ pub(super) fn add<R: Rules>(
     if !broken.shows_overlap() && bounds.fast > 0 {
         cluster = super::failover::add(cluster, bounds);
     }
+    if bounds.priorities > 0 {
+        cluster = cluster.each_step("StepsDownForPriority", move |step| {
+            super::priority::steps_down_for_priority(step, bounds)
+        });
+    }
     if !broken.shows_overlap() {
         cluster = cluster
             .each_node("OnlyCandidatesWin", |Cell { machine: it, .. }| it.is_campaigning || it.is_follower())
@@ -150,6 +155,7 @@ fn deposed_for_cause<R: Rules>(step: &Step<'_, Voter<R>>) -> bool {
             !after.has_won()
         }
         Some(Event::Message { message: Message::Election(it, _), .. }) if it.term() > before.term() => true,
+        Some(Event::Message { message: Message::VolunteerWithPriority(..), .. }) => true, // See `StepsDownForPriority`.
         Some(_) => stays,
     }
 }

@@ -95,6 +95,11 @@ pub(super) const OWN: &[(&str, &str)] = &[
          forget the leader and start a short standby timer.",
     ),
     (
+        "StepsDownForPriority",
+        "A leader steps down for a volunteer if and only if that candidate has a higher priority, and has volunteered \
+         in ten election timeouts in a row.",
+    ),
+    (
         "CandidatesLead",
         "Once faults end, every running server whose application campaigns eventually gets a leader lease.",
     ),

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::Bounds;
 use super::failover::Expected;
 use super::mutants::Broken;
+use super::priority::Streak;
 
 pub(super) const ELECTION: Timer = Timer::Server(leadership::Timer::Election(election::Timer::Election));
 pub(super) const HEARTBEAT: Timer = Timer::Server(leadership::Timer::Election(election::Timer::Heartbeat));
@@ -34,6 +35,7 @@ pub(super) struct Voter<R> {
     pub(super) stopping: Option<Term>,
     /// Unless its host loses the failover's messages and timers.
     pub(super) expected: Option<Expected>,
+    pub(super) streak: Streak,
 }
 
 /// With `works=1`, a candidate campaigns until it has led for longer than a lease. Then it resigns, which keeps runs finite.
@@ -86,13 +88,18 @@ impl<R: Rules> Machine for Voter<R> {
             bounds,
             broken,
             settings,
-            server: Leadership::restart(config.with_rules(rules), disk, &mut ops),
+            server: Leadership::restart(
+                config.with_priority(bounds.priority(node)).with_rules(rules),
+                disk,
+                &mut ops,
+            ),
             takes_part: false,
             is_campaigning: false,
             is_yielding: false,
             work: Work::Done,
             stopping: None,
             expected: None,
+            streak: Streak::default(),
         };
         voter.pass_on(ops, out);
         if bounds.works && (bounds.is_candidate(node) || bounds.begin == 2 && node == NodeId::default()) {
@@ -149,6 +156,14 @@ impl<R: Rules> Voter<R> {
         self.is_follower() && *event == Event::Timer(Timer::Server(leadership::Timer::Standby(self.term())))
     }
 
+    /// The message with which it volunteers in its term.
+    pub(super) fn volunteering(&self) -> Message {
+        match self.bounds.priority(self.id()) {
+            0 => Message::Volunteer(self.term()),
+            priority => Message::VolunteerWithPriority(self.term(), priority),
+        }
+    }
+
     pub(super) fn is_reconfigured(&self) -> bool {
         self.settings != Settings::first(self.bounds, self.id())
     }
@@ -169,8 +184,9 @@ impl<R: Rules> Voter<R> {
         if let Some(expected) = &mut self.expected {
             expected.follow(&before, &event, &self.server);
         }
+        self.streak.follow(&event, &self.server);
         self.is_yielding &= self.server.election().leader().is_none() || self.has_won();
-        if matches!(event, Event::Timer(_)) && !self.announces_step_down() {
+        if !matches!(event, Event::Input(_)) && !self.announces_step_down() {
             lose_step_down(&mut ops);
         }
         self.pass_on(ops, out);
@@ -244,7 +260,11 @@ pub(crate) fn lose_failover<R: Rules>(ops: &mut Outbox<Leadership<R>>) {
 pub(crate) fn is_of_failover(message: &Message) -> bool {
     matches!(
         message,
-        Message::Vacant(_) | Message::Volunteer(_) | Message::Resigned { .. } | Message::Stopped(_)
+        Message::Vacant(_)
+            | Message::Volunteer(_)
+            | Message::VolunteerWithPriority(..)
+            | Message::Resigned { .. }
+            | Message::Stopped(_)
     )
 }
 

@@ -30,8 +30,12 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         cut: draw.one_in(6),
         fast: draw.one_of([0, 2, 5, 5]),
         confirms: lingers && draw.one_in(2),
+        priorities: 0,
         works: false,
         endless: draw.one_in(RARELY),
     };
+    let allows_priorities = drawn.nodes == 2 && drawn.fast >= 2 && !is_new;
+    let drawn =
+        if allows_priorities { Bounds { priorities: draw.one_of([0, 1, 2, 2]), ..drawn } } else { drawn };
     or_liveness_profile(draw, drawn, liveness::PROFILES)
 }

@@ -12,7 +12,7 @@ use althing_check::{Faults, Goal, How, Liveness, Tamper};
 use super::mutants::{Broken, Mutant};
 use super::profiles::SHIPPED;
 use super::properties::is_busy;
-use super::{Bounds, Content, Server};
+use super::{Bounds, Content, Server, priority};
 use crate::election::liveness::{MORE_TERMS, expires};
 
 /// Once faults end, all of these goals must be reached for good. They speak of the log that exists when the
@@ -32,6 +32,9 @@ pub(super) fn liveness<R: Rules>(bounds: &Bounds) -> Liveness<Server<R>> {
     }
     if bounds.transfers || bounds.reads > 0 {
         goals.push(goal("RequestsEnd", |servers| !servers.iter().any(|server| is_busy(server))));
+    }
+    if bounds.priorities > 0 {
+        goals.push(goal("PreferredLeads", priority::preferred_leads));
     }
     Liveness {
         expires,
@@ -96,6 +99,9 @@ pub(super) const PROFILES: &[(&str, Bounds)] = &[
     ("snapshots", Bounds { terms: 1, log: 1, compactions: true, symmetry: true, ..Bounds::DEFAULT }),
     ("transfer", TRANSFER),
     ("reads", Bounds { terms: 1, log: 0, reads: 1, symmetry: true, ..Bounds::DEFAULT }),
+    ("priorities", priority::TWO),
+    ("priorities-of-three", priority::THREE),
+    ("equal-priorities", Bounds { priorities: 1, ..priority::TWO }),
 ];
 
 /// The same for membership changes.

@@ -105,6 +105,19 @@ pub(super) const OWN: &[(&str, &str)] = &[
         "From every reachable state, a bounded run without faults ends with one leader, equal and fully \
          committed logs, and no unfinished membership change, transfer or read.",
     ),
+    (
+        "HandsOverUpwards",
+        "A leader that begins a leadership transfer by itself chooses a server with a higher priority than its own.",
+    ),
+    (
+        "PreferredWaits",
+        "If all followers keep up with a new leader and one has a higher priority, the leader begins a transfer to the \
+         highest one in its fourteenth election timeout, and not before.",
+    ),
+    (
+        "PreferredLeads",
+        "Once faults end, there is eventually a stable leader with the highest priority of all running voters.",
+    ),
     ("EntriesCommit", "Once faults end, there is eventually a stable leader whose entire log is committed."),
     (
         "FollowersCatchUp",

@@ -44,6 +44,7 @@ pub(super) fn draw(draw: &mut Draw) -> Bounds {
         duplicates: around.faults.duplicates,
         cuts: around.faults.cuts,
         late_timers: around.faults.late_timers,
+        priorities: draw.one_of([0, 0, 1, 2, 3]),
     }
 }
 

@@ -15,6 +15,7 @@ pub struct Config<R = Published> {
     pub(super) election: election::Config,
     pub(super) settings: Settings,
     pub(super) generation: u32,
+    pub(super) priority: u8,
     pub(super) rules: R,
 }
 
@@ -46,7 +47,7 @@ impl Config {
     pub fn new(id: NodeId, voters: NodeSet, timing: Timing) -> Result<Self, ConfigError> {
         let settings = Settings { voters, timing, base_term: Term::default() };
         let election = election::Config::new(id, voters)?;
-        Ok(Self { election, settings, generation: 0, rules: Published })
+        Ok(Self { election, settings, generation: 0, priority: 0, rules: Published })
     }
 }
 
@@ -65,10 +66,17 @@ impl<R: Rules> Config<R> {
         Self { generation, ..self }
     }
 
+    /// Makes this server a [preferred leader](super#a-preferred-leader). The default priority is 0. It is not stored, so it may
+    /// change at any restart.
+    #[must_use]
+    pub fn with_priority(self, priority: u8) -> Self {
+        Self { priority, ..self }
+    }
+
     /// Replaces the rules, for mutants.
     pub fn with_rules<S: Rules>(self, rules: S) -> Config<S> {
-        let Self { election, settings, generation, rules: _ } = self;
-        Config { election, settings, generation, rules }
+        let Self { election, settings, generation, priority, rules: _ } = self;
+        Config { election, settings, generation, priority, rules }
     }
 }
 

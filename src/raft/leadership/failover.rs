@@ -90,15 +90,32 @@ impl<R: Rules> Leadership<R> {
         if let election::Role::Follower { leader: Some(leader) } = self.election.role()
             && self.is_campaigning
         {
-            out.send(leader, Message::Volunteer(self.election.term()));
+            let term = self.election.term();
+            let message = match self.config.priority {
+                0 => Message::Volunteer(term),
+                priority => Message::VolunteerWithPriority(term, priority),
+            };
+            out.send(leader, message);
         }
     }
 
-    pub(super) fn note_volunteer(&mut self, voter: NodeId, term: Term) {
-        if let Some(tenure) = self.tenure.as_mut().filter(|it| it.latest.term == term)
-            && (core::mem::take(&mut tenure.is_successor_stale) || tenure.successor.is_none())
-        {
+    pub(super) fn note_volunteer(&mut self, voter: NodeId, term: Term, priority: u8, out: &mut Outbox<Self>) {
+        let Some(tenure) = self.tenure.as_mut().filter(|it| it.latest.term == term) else { return };
+        if priority < tenure.preference.priority {
+            return;
+        }
+
+        let is_higher = priority > tenure.preference.priority;
+        tenure.preference.hear(priority);
+        if core::mem::take(&mut tenure.is_successor_stale) || tenure.successor.is_none() || is_higher {
             tenure.successor = Some(voter);
+        }
+
+        // Rule 7. This happens on a message and not on a timer, so the successor is known to be alive and to campaign.
+        if self.config.rules.is_steady(tenure.preference.timeouts) {
+            let tenure = Tenure { successor: Some(voter), ..*tenure };
+            self.drive(None, out, Election::resign);
+            self.announce_step_down(&tenure, out);
         }
     }
 
@@ -115,8 +132,8 @@ impl<R: Rules> Leadership<R> {
         self.broadcast(Message::Resigned { term, successor, has_waited }, out);
     }
 
-    /// The tenure has ended for lack of answers. The others may still hear this server, and would wait for their election
-    /// timers. The application has not chosen this moment, so its work keeps the whole wait.
+    /// The tenure has ended for lack of answers, or for a higher priority. The others may still hear this server, and would wait
+    /// for their election timers. The application has not chosen this moment, so its work keeps the whole wait.
     pub(super) fn announce_step_down(&self, tenure: &Tenure, out: &mut Outbox<Self>) {
         let Tenure { latest, successor, .. } = *tenure;
         self.broadcast(Message::Resigned { term: latest.term, successor, has_waited: false }, out);

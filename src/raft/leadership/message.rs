@@ -34,7 +34,7 @@ pub enum Message {
     Vacant(Term),
     /// The sender would succeed the leader of this term.
     Volunteer(Term),
-    /// The winner of a term has resigned, or has stepped down because it no longer hears a majority.
+    /// The winner of a term has resigned, or has stepped down for lack of a majority or for a higher priority.
     Resigned {
         /// Its term.
         term: Term,
@@ -56,6 +56,8 @@ pub enum Message {
         /// The sender's term.
         term: Term,
     },
+    /// Like `Volunteer`, from a candidate with this priority, which is above 0.
+    VolunteerWithPriority(Term, u8),
 }
 
 /// The timers. `Lease` must not be longer than its [duration](Self::duration), and no other one may be shorter.

@@ -1,6 +1,6 @@
 //! An election whose leaders never overlap: each one is deposed before its successor may act.
 //!
-//! [`Leadership`] contains an [`Election`], and adds six rules. `althing_host::election` runs it for you. The first three
+//! [`Leadership`] contains an [`Election`], and adds seven rules. `althing_host::election` runs it for you. The first three
 //! keep leaders apart:
 //!
 //! 1. **A leader acts only under a lease** that a majority has granted in its term. It starts the lease's timer before it
@@ -70,10 +70,17 @@
 //!
 //! 6. **A disk of a [later generation](Config::with_generation) asks all other voters for their terms,** and votes only above
 //!    them. Before a host delivers that question, it must refuse the sender's earlier disks for good.
+//!
+//! # A preferred leader
+//!
+//! 7. **A leader steps down for a higher [priority](Config::with_priority),** once such a candidate has volunteered in ten
+//!    election timeouts in a row. Its work keeps the whole wait, so nobody leads for about one and a half leases. A leader that
+//!    resigns names a volunteer with the highest priority. A priority never decides a vote.
 
 mod config;
 mod failover;
 mod message;
+mod priority;
 mod recovery;
 mod rules;
 
@@ -83,6 +90,7 @@ use crate::outbox::{Op, Outbox, Persistent};
 use crate::raft::{Election, Published, Term, election};
 
 use failover::Failover;
+use priority::Preference;
 
 pub use config::{Config, Disk, Settings};
 pub use message::{Disagreement, Input, Message, Output, Renewal, Timer};
@@ -126,10 +134,11 @@ struct Tenure {
     granted: Option<Renewal>,
     /// Who has reported a vacancy during the wait.
     vacant: NodeSet,
-    /// The first volunteer after a heartbeat. It is alive, and the nearest.
+    /// The first volunteer with the preferred priority after a heartbeat. It is alive, and the nearest.
     successor: Option<NodeId>,
     /// Whether `successor` is from before the latest heartbeat, so that the next volunteer replaces it.
     is_successor_stale: bool,
+    preference: Preference,
 }
 
 impl<R: Rules> Machine for Leadership<R> {
@@ -244,7 +253,8 @@ impl<R: Rules> Leadership<R> {
                 self.recover(from, generation, settings, term, out);
             }
             Message::Vacant(term) => self.count_vacancy(from, term, out),
-            Message::Volunteer(term) => self.note_volunteer(from, term),
+            Message::Volunteer(term) => self.note_volunteer(from, term, 0, out),
+            Message::VolunteerWithPriority(term, priority) => self.note_volunteer(from, term, priority, out),
             Message::Resigned { term, successor, has_waited } => {
                 self.hear_resignation(term, successor, has_waited, out);
             }
@@ -347,6 +357,9 @@ impl<R: Rules> Leadership<R> {
         }
         if let (election::Timer::Heartbeat, Some(tenure)) = (timer, &mut self.tenure) {
             tenure.is_successor_stale = tenure.successor.is_some();
+        }
+        if let (election::Timer::Quorum, Some(tenure)) = (timer, &mut self.tenure) {
+            tenure.preference.end_timeout(self.config.priority, self.config.rules);
         }
         let may_renew = self.tenure.as_ref().is_some_and(|it| it.latest.number > 0 && it.grants.is_none());
         if timer == election::Timer::Heartbeat && may_renew {
@@ -453,6 +466,7 @@ impl<R: Rules> Leadership<R> {
                 vacant: NodeSet::EMPTY,
                 successor: None,
                 is_successor_stale: false,
+                preference: Preference::default(),
             });
             out.arm(Timer::Wait(term));
         }

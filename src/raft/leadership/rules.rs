@@ -54,6 +54,17 @@ pub trait Rules: Value + Copy {
         granted <= resigned
     }
 
+    /// Thesis 3.10: a leader steps down only for a more suitable server. An equal one would hand the lead back.
+    fn outranks(&self, volunteer: u8, leader: u8) -> bool {
+        volunteer > leader
+    }
+
+    /// Thesis 3.10: a preferred server takes over only after it has volunteered in ten election timeouts in a row. If it crashes
+    /// whenever it leads, the group then still has a leader most of the time.
+    fn is_steady(&self, timeouts: u8) -> bool {
+        timeouts >= 10
+    }
+
     /// Paper 5.2 needs votes that are never forgotten. A reply to an earlier disk may be older than the votes of that disk.
     fn reply_counts(&self, asked_by: u32, generation: u32) -> bool {
         asked_by == generation

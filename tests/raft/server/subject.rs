@@ -104,7 +104,7 @@ pub(crate) fn reply(term: u64, answer: Answer) -> Message<u8> {
 }
 
 pub(crate) fn reply_in(term: u64, answer: Answer, round: u64) -> Message<u8> {
-    Message::AppendReply { term: Term::new(term), answer, round }
+    Message::AppendReply { term: Term::new(term), answer, round, priority: 0 }
 }
 
 pub(crate) fn matches(up_to: u64) -> Answer {

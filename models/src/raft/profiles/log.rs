@@ -1,6 +1,7 @@
 //! The profiles of `raft`.
 
 use super::{Bounds, Profiles, SHIPPED};
+use crate::raft::priority;
 
 const ONE_SERVER: Bounds =
     Bounds { nodes: 1, terms: 3, log: 4, crashes: 2, compactions: true, reads: 1, ..Bounds::DEFAULT };
@@ -231,6 +232,9 @@ pub(super) const QUICK: Profiles = &[
         "transfer-as-it-ships",
         Bounds { nodes: 2, terms: 2, log: 1, transfers: true, message: 1, heartbeats: false, ..SHIPPED },
     ),
+    // The leader waits for fourteen election timeouts, and then hands over to the other server, or to neither.
+    ("priorities", priority::TWO),
+    ("equal-priorities", Bounds { priorities: 1, ..priority::TWO }),
 ];
 
 /// `raft`, explored with `--bounds full`, in minutes. Most extend a quick profile.

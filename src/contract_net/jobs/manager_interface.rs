@@ -93,6 +93,7 @@ impl ManagerOutput {
 
 /// What has become of a job.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]
 pub enum JobState {
     /// It waits for a contractor, backs off, or waits for earlier work to stop.
@@ -114,6 +115,7 @@ pub enum JobState {
 
 /// How many jobs still need a result.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(rename_all = "snake_case"))]
 #[non_exhaustive]
 pub struct JobCounts {
     /// The jobs that wait for a contractor, for the end of a backoff or delay, or for earlier work to stop.

@@ -88,11 +88,7 @@ const OMISSIONS: &[(&[&str], Notes, &str)] = &[
         "each doubling of a recall's wait multiplies the states, so the profiles allow at most two; walks have no limit",
     ),
     (&["contract-net-timed"], All(TimersWithOtherNumbers), "bids expire only in a profile with one task"),
-    (
-        &["task-market"],
-        All(SkippedOutages),
-        "`contract-net-timed` and `replicated` explore the outages of its two parts",
-    ),
+    (&["task-market"], All(SkippedOutages), "`jobs` and `replicated` explore the outages of its two parts"),
     (&["jobs"], Named(Bounds, "attempts"), "a job is tried again without a limit, so the search needs one"),
     (&["jobs"], Named(Bounds, "links"), "a session joins again without a limit, so the search needs one"),
     (
@@ -127,11 +123,6 @@ const OMISSIONS: &[(&[&str], Notes, &str)] = &[
         "requests are declared for more attempts than the bounds allow each task and agent",
     ),
     (
-        &["task-market"],
-        All(InputsWithOtherNumbers),
-        "reports are declared for one more epoch than is reached, and a prologue has added some tasks and agents already",
-    ),
-    (
         &["task-server"],
         All(InputsWithOtherNumbers),
         "renewals are declared for more awards than the profiles with renewals reach",
@@ -144,7 +135,7 @@ const OMISSIONS: &[(&[&str], Notes, &str)] = &[
     (
         &["task-market"],
         All(TimersWithOtherNumbers),
-        "only the profile `one-replica` repeats messages, and it has no write that restarts the manager",
+        "each retry multiplies the states, so a profile allows at most one; walks have no limit",
     ),
     (
         &["task-plan", "task-bids"],

@@ -1,6 +1,6 @@
 //! What each property of `contract-net` requires.
 
-/// The properties that mean the same in `contract-net-timed` and `task-market`, as far as those have them.
+/// The properties that mean the same in `contract-net-timed` and `jobs`, as far as those have them.
 pub(crate) const SHARED: &[(&str, &str)] = &[
     (
         "SingleAward",

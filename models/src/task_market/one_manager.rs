@@ -1,33 +1,30 @@
-//! The manager as contractors see it: one node, which crashes now and then.
+//! The manager as contractors and callers see it: one node, which crashes now and then.
 //!
-//! This is where the guarantee of [`Replicated`](althing::replicated) meets those of the contract net. [`OneManager`]
-//! runs a single, plain manager beside the replicas. It takes the steps that the replicated one takes, as soon as they
-//! are committed. When another replica takes over, it crashes and restarts from its disk. So everything that was claimed
-//! about a plain manager can be checked here, with the same functions. And in each step, the manager that really runs
-//! must be equal to this one.
+//! [`OneManager`] runs an unreplicated service beside the replicas. It takes the steps that the replicated one takes, as soon as
+//! they are committed. When another replica takes over, it crashes and restarts from its disk. In each step, the service that
+//! really runs must be equal to this one.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::mem;
 
-use althing::contract_net::Message;
-use althing::contract_net::participant::{Disk, Output as Told};
+use althing::contract_net::jobs::Message;
+use althing::contract_net::jobs::service::{Answer, Disk};
 use althing::observe::{Cause, History, Step};
 use althing::raft::{self, Command as _, Index, LogWrite, Position};
-use althing::replicated::{self, Incarnation, Input, Output as Reported, Rules, Timer};
+use althing::replicated::{self, Incarnation, Input, Output as Reported, Timer};
 use althing::{Durable, Event, Machine, NodeId, Op, Outbox};
 
-use crate::contract_net::Node;
+use super::environment::KEY;
+use super::replica::{Inner, Replica, Write};
+use super::{MANAGER, Node, Service};
 
-use super::MANAGER;
-use super::member::{Member, Output, Replica, Write, for_contractor, for_replica};
-
-/// What has happened to a single manager and its contractors, as `H` records it.
+/// What has happened to a single manager, as `H` records it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub struct OneManager<H> {
+pub(super) struct OneManager<H> {
     /// What has happened so far.
-    pub past: H,
+    pub(super) past: H,
     /// The manager after the steps in `past`. `None` until it first runs.
-    manager: Option<Node>,
+    manager: Option<Service>,
     /// Its disk.
     disk: Disk,
     /// The latest incarnation that has begun.
@@ -35,22 +32,24 @@ pub struct OneManager<H> {
     /// What it has done since. These steps are not known to be committed yet.
     open: VecDeque<Taken>,
     /// What it has said, and to whom.
-    said: BTreeSet<(NodeId, Message)>,
+    said: Vec<(NodeId, Message)>,
     /// What it has reported to its application.
-    reported: Vec<Told>,
+    reported: Vec<(u64, Answer)>,
     /// Whether the manager that really runs has ever differed from this one.
-    pub differs: bool,
+    pub(super) differs: bool,
+    /// Whether they have ever differed in the task or the result of the caller's job.
+    pub(super) has_other_job: bool,
     /// Whether a contractor or the application has heard anything that this manager had not said.
-    pub is_contradicted: bool,
+    pub(super) is_contradicted: bool,
 }
 
 /// A step of the manager.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Taken {
     /// `None` for a restart.
-    event: Option<Event<Node>>,
-    ops: Vec<Op<Node>>,
-    after: Node,
+    event: Option<Event<Service>>,
+    ops: Vec<Op<Service>>,
+    after: Service,
     /// The last entry of the log before the step.
     last: Index,
     /// The entry for which the effects of the step wait. Then it has happened, even if its effects are still held back and
@@ -59,7 +58,7 @@ struct Taken {
 }
 
 impl Taken {
-    fn new(event: Option<Event<Node>>, mut out: Outbox<Node>, after: Node, last: Index) -> Self {
+    fn new(event: Option<Event<Service>>, mut out: Outbox<Service>, after: Service, last: Index) -> Self {
         Self { event, ops: out.drain().collect(), after, last, until: last }
     }
 
@@ -68,66 +67,37 @@ impl Taken {
     }
 }
 
-impl<H: History<Node>, R: Rules> History<Member<R>> for OneManager<H> {
-    fn observe(&mut self, step: &Step<'_, Member<R>>) {
+impl<H: History<Service>> History<Node> for OneManager<H> {
+    fn observe(&mut self, step: &Step<'_, Node>) {
         match (step.before, step.after) {
-            (Member::Contractor(before), Member::Contractor(after)) => {
-                let event = match step.cause {
-                    Cause::Restart => None,
-                    Cause::Event(event) => match for_contractor(event.clone()).map(|it| before.translate(it))
-                    {
-                        Some(Some(event)) => Some(event),
-                        Some(None) | None => return,
-                    },
-                };
-                if let Some(Event::Message { from: MANAGER, message }) = &event {
-                    self.is_contradicted |= !self.said.contains(&(step.node, *message));
-                }
-                self.past.observe(&Step {
-                    node: step.node,
-                    cause: event.as_ref().map_or(Cause::Restart, Cause::Event),
-                    before: before.inner(),
-                    disk: &step.disk.contractor,
-                    performed: &said_by_contractor(step.performed),
-                    after: after.inner(),
-                    crashed: step.crashed,
-                });
+            // A restore begins another history.
+            (Node::Replica(before), Node::Replica(after)) if !after.bounds.restores => {
+                self.follow(step, before, &after.inner)
             }
-            (Member::Replica(before), Member::Replica(after)) => self.follow(step, before, after),
-            (Member::Contractor(_), Member::Replica(_)) | (Member::Replica(_), Member::Contractor(_)) => {}
+            (Node::Replica(_), _) => {}
+            (Node::Contractor(_), _) => {
+                // The checker skips a step that changes nothing and has no effects, so a history must not react to it.
+                let is_ignored = step.performed.is_empty() && step.before == step.after;
+                if let Cause::Event(Event::Message {
+                    message: replicated::Message::Machine(message), ..
+                }) = step.cause
+                {
+                    self.is_contradicted |= !is_ignored && !self.said.contains(&(step.node, message.clone()));
+                }
+            }
         }
     }
 }
 
-/// What a contractor has done, as if there were only one manager.
-fn said_by_contractor<R: Rules>(performed: &[Op<Member<R>>]) -> Vec<Op<Node>> {
-    let translate = |op: &Op<Member<R>>| {
-        Some(match op {
-            Op::Write(Write::Contractor(write)) => Op::Write(write.clone()),
-            Op::Output(Output::Contractor(output)) => Op::Output(*output),
-            // It sends the same to each replica. The first is enough.
-            Op::Send { to, message: replicated::Message::Machine(message) } if *to == MANAGER => {
-                Op::Send { to: MANAGER, message: *message }
-            }
-            // No property of the contract net looks at these.
-            Op::Sync | Op::Arm(_) | Op::Disarm(_) => return None,
-            Op::Write(_) | Op::Output(_) | Op::Send { .. } => return None,
-        })
-    };
-    performed.iter().filter_map(translate).collect()
-}
-
-impl<H: History<Node>> OneManager<H> {
-    /// The manager. `None` until it first runs.
-    pub fn manager(&self) -> Option<&Node> {
-        self.manager.as_ref()
-    }
-
+impl<H: History<Service>> OneManager<H> {
     /// Follows a step of a replica.
-    fn follow<R: Rules>(&mut self, step: &Step<'_, Member<R>>, before: &Replica<R>, after: &Replica<R>) {
+    fn follow(&mut self, step: &Step<'_, Node>, replica: &Replica, after: &Inner) {
+        let before = &replica.inner;
         if let Cause::Event(event) = step.cause
             && before.incarnation() == Some(self.latest)
-            && let Some(event) = for_replica(event.clone())
+            && let Some(event) =
+                althing::role::event::<Replica, Node>(event.clone(), Node::into_replica, Node::into_replica)
+            && let Some(event) = replica.translate(event)
             && before.handles(&event)
         {
             self.take(event, before.raft().log().last().index, before.config().limits().write_bytes);
@@ -140,17 +110,19 @@ impl<H: History<Node>> OneManager<H> {
             self.count_committed(step, before, after);
         }
         self.is_contradicted |= step.performed.iter().any(|op| match op {
-            Op::Output(Output::Replica(Reported::Machine(told))) => !self.reported.contains(told),
+            Op::Output(Node::Replica(Reported::Machine(told))) => !self.reported.contains(told),
             _ => false,
         });
         if after.incarnation() == Some(self.latest) {
             let latest = self.open.back().map(|taken| &taken.after);
-            self.differs |= after.machine() != latest.or(self.manager.as_ref());
+            let expected = latest.or(self.manager.as_ref());
+            self.differs |= after.machine() != expected;
+            self.has_other_job |= after.machine().map(callers_job) != expected.map(callers_job);
         }
     }
 
     /// The manager handles an event. `last` is the last entry of the log, which refuses writes above `write_bytes`.
-    fn take<R: Rules>(&mut self, event: Event<Replica<R>>, last: Index, write_bytes: u64) {
+    fn take(&mut self, event: Event<Inner>, last: Index, write_bytes: u64) {
         let events = match event {
             Event::Message { from, message: replicated::Message::Machine(message) } => {
                 vec![Event::Message { from, message }]
@@ -173,27 +145,22 @@ impl<H: History<Node>> OneManager<H> {
         self.open.range_mut(first..).for_each(|taken| taken.until = last);
 
         // A refused step never happens. The next incarnation has the same term, so its entries could be taken for these.
-        let is_too_large = |op: &Op<Node>| matches!(op, Op::Write(write) if write.bytes() > write_bytes);
+        let is_too_large = |op: &Op<Service>| matches!(op, Op::Write(write) if write.bytes() > write_bytes);
         if self.open.range(first..).flat_map(|taken| &taken.ops).any(is_too_large) {
             self.open.truncate(first);
         }
     }
 
     /// Steps are final once any replica knows that they are committed.
-    fn count_committed<R: Rules>(
-        &mut self,
-        step: &Step<'_, Member<R>>,
-        before: &Replica<R>,
-        after: &Replica<R>,
-    ) {
+    fn count_committed(&mut self, step: &Step<'_, Node>, before: &Inner, after: &Inner) {
         // If a leader without followers crashes in the middle of a step, it has committed only what it told or removed
         // from the log.
-        let shows = |op: &Op<Member<R>>| match op {
+        let shows = |op: &Op<Node>| match op {
             Op::Send { message: replicated::Message::Machine(_), .. } => true,
-            Op::Output(Output::Replica(Reported::Machine(_))) => true,
-            Op::Write(Write::Replica(replicated::Write::Raft(raft::Write::Log(LogWrite::Compact(_))))) => {
-                true
-            }
+            Op::Output(Node::Replica(Reported::Machine(_))) => true,
+            Op::Write(Node::Replica(Write::Replica(replicated::Write::Raft(raft::Write::Log(
+                LogWrite::Compact(_),
+            ))))) => true,
             Op::Write(_) | Op::Sync | Op::Send { .. } => false,
             Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => false,
         };
@@ -211,13 +178,13 @@ impl<H: History<Node>> OneManager<H> {
     }
 
     /// Whether this entry of the log comes from the latest incarnation.
-    fn is_in_log<R: Rules>(&self, replica: &Replica<R>, index: Index) -> bool {
+    fn is_in_log(&self, replica: &Inner, index: Index) -> bool {
         replica.raft().log().contains(Position { term: self.latest.term, index })
     }
 
     /// Another replica runs the manager now. To contractors, the earlier one has crashed after its last write that is in
     /// the new log. Perhaps that was in the middle of a step.
-    fn take_over<R: Rules>(&mut self, incarnation: Incarnation, before: &Replica<R>, after: &Replica<R>) {
+    fn take_over(&mut self, incarnation: Incarnation, before: &Inner, after: &Inner) {
         let mut open = mem::take(&mut self.open);
         let last_write = open.iter().enumerate().rev().find_map(|(step, taken)| {
             let survives = |write: &u64| {
@@ -241,7 +208,7 @@ impl<H: History<Node>> OneManager<H> {
         }
         self.latest = incarnation;
         let mut out = Outbox::new();
-        let manager = Node::restart(*after.config().machine(), self.disk.clone(), &mut out);
+        let manager = Service::restart(*after.config().machine(), self.disk.clone(), &mut out);
         let mut taken = Taken::new(None, out, manager, Index::default());
         taken.until = after.raft().log().last().index;
         taken.last = Index::new(taken.until.get().saturating_sub(taken.writes()));
@@ -262,11 +229,17 @@ impl<H: History<Node>> OneManager<H> {
         for op in ops {
             match op {
                 Op::Write(write) => self.disk.apply(&write),
-                Op::Send { to, message } => drop(self.said.insert((to, message))),
+                Op::Send { to, message } if !self.said.contains(&(to, message.clone())) => {
+                    self.said.push((to, message))
+                }
                 Op::Output(output) if !self.reported.contains(&output) => self.reported.push(output),
-                Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Output(_) => {}
+                Op::Sync | Op::Arm(_) | Op::Disarm(_) | Op::Send { .. } | Op::Output(_) => {}
             }
         }
         self.manager = Some(after);
     }
+}
+
+fn callers_job(service: &Service) -> Option<(&str, Option<&str>)> {
+    service.manager().job(KEY).map(|job| (&*job.task, job.result.as_deref()))
 }

@@ -20,7 +20,6 @@ mod reductions;
 mod searches;
 mod sentences;
 mod spill;
-mod task_market;
 mod task_plan;
 mod task_server;
 #[allow(dead_code, reason = "shared with the benches")]

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 const EXEMPTIONS: [(&str, &str); 1] = [("may_lease", "the models of the log have no clocks")];
 
 /// The models that can break the rules in each folder of the library. Two protocols may give a rule the same name.
-const MODELS: [(&str, &[&str]); 9] = [
+const MODELS: [(&str, &[&str]); 10] = [
     ("raft/election", &["raft-election", "raft", "raft-membership"]),
     ("raft/leadership", &["leadership", "voter-replacement"]),
     ("roster", &["voter-replacement"]),
@@ -17,6 +17,7 @@ const MODELS: [(&str, &[&str]); 9] = [
     ("paxos", &["paxos", "register"]),
     ("contract_net", &["contract-net", "contract-net-timed", "task-list"]),
     ("contract_net/jobs", &["jobs"]),
+    ("contract_net/jobs/service", &["task-market"]),
     ("task_market", &["task-list", "task-plan", "task-server", "task-bids"]),
 ];
 

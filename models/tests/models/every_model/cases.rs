@@ -15,7 +15,7 @@ pub(super) const EXEMPTIONS: &[(&str, &str, &str)] = &[
     (
         "task-market",
         "liveness",
-        "bids and results are inputs. `replicated` and `contract-net` have goals for its two parts",
+        "requests and results are inputs. `replicated` and `jobs` have goals for its two parts",
     ),
     ("task-list", "liveness", "all requests are inputs. `task-plan` has goals for the same server"),
     (
@@ -131,9 +131,9 @@ pub(super) const CASES: &[Case] = &[
     },
     Case {
         model: "task-market",
-        tiny: &["replicas=1,contractors=1,rounds=1,terms=1,contractor_lease=1,drift=0,in_flight=1"],
+        tiny: &["replicas=1,requests=1,terms=1,in_flight=1"],
         small: &["large-write"],
-        random: "begin=1,terms=3,rounds=3,crashes=2",
+        random: "begin=2,terms=3,joins=3,requests=3,results=1,crashes=2",
         mutant: "effects-wait-for-nothing",
     },
     Case {

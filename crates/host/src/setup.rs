@@ -2,18 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use althing::NodeId;
+use althing::{NodeId, NodeSet};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use crate::clock::unix_time;
 use crate::network::{self, Sockets, Tcp, Tls, Trust};
-use crate::runner::{Observer, Runner, Serializable, Start};
+use crate::runner::Start;
 use crate::simulation::{Simulated, Simulation};
 use crate::{log, node};
 
@@ -51,6 +50,12 @@ pub struct Setup {
     ///
     /// On Linux, a process with neither this nor certificates accepts only peers that its own user or root runs.
     pub allow_remote: bool,
+    /// Makes this voter or elected manager a preferred leader. The default is 0. The process with the highest priority takes
+    /// over once it has been in touch with the leader for 10 to 14 election timeouts. A priority never decides a vote, and is not stored.
+    pub priority: u8,
+    /// The initial members of a cluster of managers, if they are not all those in the list.
+    #[cfg_attr(not(feature = "jobs"), expect(dead_code))]
+    pub(crate) founders: Option<NodeSet>,
     pub(crate) simulation: Option<Simulated>,
 }
 
@@ -66,9 +71,9 @@ pub enum Error {
     Host(Arc<node::Error>),
     /// The peer with this id has met this process's id with another folder.
     #[error(
-        "process {0} knows this id with another folder: two processes have the same id, or a folder was lost. One of three \
-         or more voters then needs an empty folder and `Setup::generation` 1. Two voters both need empty folders and \
-         `Election::join_above`"
+        "process {0} knows this id with another folder: two processes have the same id, or a folder was lost. An elected \
+         manager then needs a new id, which the command `members replace` adds. In an election, one of three or more voters needs \
+         an empty folder and `Setup::generation` 1. Two voters both need empty folders and `Election::join_above`"
     )]
     OtherFolder(u32),
     /// The voters of an election have different settings.
@@ -137,6 +142,8 @@ impl Setup {
             listen: None,
             tls: None,
             allow_remote: false,
+            priority: 0,
+            founders: None,
             simulation: None,
         }
     }
@@ -151,6 +158,12 @@ impl Setup {
     pub(crate) fn first_token(&self) -> u64 {
         let now = self.simulation.as_ref().map_or_else(unix_time, |simulation| simulation.0.now());
         now.as_micros() as u64
+    }
+
+    /// A random number that differs in each start.
+    #[cfg(feature = "jobs")]
+    pub(crate) fn random_id(&self) -> u64 {
+        self.simulation.as_ref().map_or_else(|| fastrand::u64(..), |simulation| simulation.0.seed())
     }
 
     /// `kind` keeps an election and a contract net apart. `peers` includes this process, whose name may take
@@ -233,14 +246,7 @@ impl Setup {
         }
     }
 
-    pub(crate) async fn start<M: Serializable, O: Observer<M>>(
-        self,
-        network: network::Config,
-        trust: Trust,
-        machine: M::Config,
-        timers: impl Fn(M::Timer) -> RangeInclusive<Duration> + Copy + Send + 'static,
-        observer: impl Fn() -> O + Send + 'static,
-    ) -> Result<Runner<M>, Error> {
+    pub(crate) fn start(self, network: network::Config, trust: Trust) -> Result<Start, Error> {
         let is_replaceable = trust.voter().is_some() && network.peers.len() >= 3;
         if self.generation > 0 && !is_replaceable {
             return Err(Error::Invalid(
@@ -249,7 +255,7 @@ impl Setup {
             ));
         }
         let Self { folder, simulation, .. } = self;
-        Ok(Start { folder, simulation, network, trust, machine, timers, observer }.start().await?)
+        Ok(Start { folder, simulation, network, trust })
     }
 }
 

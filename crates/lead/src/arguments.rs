@@ -117,6 +117,9 @@ pub(crate) struct Voter {
     /// On a requested stop, send SIGTERM only to the program. Its descendants get it when the program exits or the lease ends
     #[arg(long)]
     single_child: bool,
+    /// Prefer this voter as the leader, from 0 to 255. The candidate with the highest priority takes over after ten leases
+    #[arg(long, default_value = "0", value_name = "NUMBER")]
+    priority: u8,
     /// Where to listen, if that is not this voter's address in --peers
     #[arg(long, value_name = "IP:PORT", help_heading = "Several computers")]
     listen: Option<SocketAddr>,
@@ -176,6 +179,7 @@ impl Voter {
             self.certificates.as_ref().map(|folder| Tls::in_folder(folder, NodeId::outside(id.into())));
         setup.allow_remote = self.allow_remote;
         setup.generation = self.generation;
+        setup.priority = self.priority;
         Ok(setup)
     }
 

@@ -150,6 +150,12 @@ async fn wipe(world: &Arc<World>, computer: usize) {
             sleep(world.duration(4)).await;
             world.install(0, members[0].clone()).await;
         }
+        Protocol::Orchestrator if have_all_met(world) => {
+            world.install(computer, world.fresh(computer, Role::Stranger)).await;
+            sleep(world.duration(4)).await;
+            world.install(computer, members[computer].clone()).await;
+        }
+        Protocol::Orchestrator => {}
         // A contractor has no folder, so it only restarts.
         Protocol::Jobs => world.install(computer, members[computer].clone()).await,
     }
@@ -160,6 +166,7 @@ async fn double(world: &Arc<World>, id: usize) {
         Protocol::Election => world.scenario.members > 1,
         // Nobody would connect to a second manager.
         Protocol::Jobs => id != 0,
+        Protocol::Orchestrator => have_all_met(world),
     };
     if is_second {
         let ours = world.fresh(id, Role::Stranger);
@@ -167,4 +174,9 @@ async fn double(world: &Arc<World>, id: usize) {
             .install(SPARE, if world.one_in(4) { Installation { group: "theirs", ..ours } } else { ours })
             .await;
     }
+}
+
+/// Until then, a manager may take a stranger's folder for the right one.
+fn have_all_met(world: &World) -> bool {
+    world.state().participants.len() == world.scenario.members
 }

@@ -6,7 +6,7 @@
 //!
 //! A seed chooses:
 //!
-//! - **The group:** 1 to 5 voters, or 1 to 3 contractors; a lease of 10 ms to 24 hours; payloads
+//! - **The group:** 1 to 5 voters, 1 to 3 contractors, or 3 or 5 elected managers that are also contractors; priorities; a lease of 10 ms to 24 hours; payloads
 //!   of up to 1 MiB; clocks that are off by 9 %.
 //! - **The links:** round trips of up to 5 s, 100 kB/s or more, lookups of up to 6 s, a silent first address, mutual TLS.
 //! - **The applications:** calls in any order, dropped at any `await`; work that returns early, panics, hangs, or leaves a
@@ -49,7 +49,7 @@ use scenario::Scenario;
 
 /// Runs elections and contract nets under simulated time, with generated applications and faults.
 ///
-/// An even seed is an election and an odd one a contract net. A seed always leads to the same run. The exit code is 0 if all
+/// An even seed is an election and an odd one a contract net, of which every fourth has elected managers. A seed always leads to the same run. The exit code is 0 if all
 /// laws hold, and 1 if one is broken.
 #[derive(Parser)]
 struct Options {

@@ -10,7 +10,8 @@ use tokio::time::sleep;
 use crate::contractor::{ENDLESS, PANIC_AFTER_LEASE, PANIC_UNDER_LEASE, Product, Task};
 use crate::judge::Law;
 use crate::program::Program;
-use crate::world::{Phase, name};
+use crate::scenario::Protocol;
+use crate::world::{Phase, Role, name};
 
 /// The version of a task that has a limit of attempts.
 const LIMITED: u32 = 3;
@@ -29,8 +30,15 @@ pub(crate) async fn run(program: &Program) -> Result<(), Error> {
     let world = &program.world;
     let lease = world.scenario.lease;
     let timing = Timing::new(if world.one_in(5) { lease * 2 } else { lease }).or(Timing::new(lease));
-    let manager = Manager::start(program.setup(), name(0), timing.expect("it is in range")).await?;
+    let timing = timing.expect("it is in range");
+    let manager = match world.scenario.protocol {
+        Protocol::Orchestrator => join(program, timing).await?,
+        Protocol::Election | Protocol::Jobs => Manager::start(program.setup(), name(0), timing).await?,
+    };
+
+    // Each key belongs to one manager's application, and all applications await its results.
     let clients = KEYS.map(|key| Client { program, manager: manager.clone(), key });
+    let own = || clients.iter().skip(program.installation.id).step_by(program.managers().len());
     let calls = async {
         if world.scenario.members > 2 && world.one_in(2) {
             manager
@@ -39,19 +47,45 @@ pub(crate) async fn run(program: &Program) -> Result<(), Error> {
         }
         tokio::select! {
             biased;
-            failed = try_join_all(clients.iter().map(Client::call_at_random)) => failed.map(drop),
+            failed = try_join_all(own().map(Client::call_at_random)), if own().next().is_some() => failed.map(drop),
             ended = watch(&clients) => ended,
         }
     };
     if !program.during_faults(calls).await? {
         return manager.shutdown().await;
     }
-    for client in &clients {
+    for client in own() {
         client.submit().await?;
         client.result().await?;
+        world.state().finished.insert(client.key);
     }
-    world.enter(Phase::Done);
-    std::future::pending().await
+    if world.state().finished.len() == KEYS.len() {
+        world.enter(Phase::Done);
+    }
+    if world.scenario.protocol != Protocol::Orchestrator {
+        return std::future::pending().await;
+    }
+
+    // An elected manager ends if its disk fails, and the others need it back.
+    loop {
+        manager.leader().await?;
+        sleep(lease).await;
+    }
+}
+
+/// Starts an elected manager, and waits until it has heard of a leader. A stranger makes no calls, because it owns no key.
+async fn join(program: &Program, timing: Timing) -> Result<Manager<Task, Product>, Error> {
+    let world = &program.world;
+    let manager = Manager::join(program.setup(), program.managers(), timing).await?;
+    while manager.leader().await?.is_none() || program.installation.role != Role::Member {
+        sleep(world.scenario.lease / 4).await;
+    }
+
+    world.state().participants.insert(program.installation.id);
+    if let Some(leader) = manager.leader().await? {
+        world.state().latest_holder = leader.into();
+    }
+    Ok(manager)
 }
 
 /// Awaits results for a while, beside the clients that change those jobs.

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::judge::Law;
 use crate::scenario::{Mutant, Protocol};
-use crate::world::{Installation, Phase, Role, World};
+use crate::world::{Installation, Phase, Role, World, name};
 use crate::{contractor, manager, voter};
 
 /// What the simulated disk says when it fails as planned.
@@ -57,6 +57,14 @@ impl Program {
                     Protocol::Election => voter::run(&self).await,
                     Protocol::Jobs if self.installation.id == 0 => manager::run(&self).await,
                     Protocol::Jobs => contractor::run(&self).await,
+                    Protocol::Orchestrator if self.installation.role != Role::Member => {
+                        manager::run(&self).await
+                    }
+                    Protocol::Orchestrator => tokio::select! {
+                        biased;
+                        ended = manager::run(&self) => ended,
+                        ended = contractor::run(&self) => ended,
+                    },
                 }
             };
             if let Some(Err(error)) = self.impatiently(60, application).await {
@@ -84,9 +92,16 @@ impl Program {
         let mut setup = Setup::new(self.installation.group, id, "").simulated(self.clone());
         setup.listen = Some(socket(self.computer));
         setup.generation = self.installation.generation;
+        setup.priority = self.world.scenario.priority(self.computer);
         setup.tls =
             self.world.certificates.as_ref().map(|it| Tls::in_folder(it.path(), NodeId::outside(id.into())));
         setup
+    }
+
+    /// The addresses of its group's managers.
+    pub(crate) fn managers(&self) -> Vec<String> {
+        let is_elected = self.world.scenario.protocol == Protocol::Orchestrator;
+        (0..if is_elected { self.installation.voters } else { 1 }).map(name).collect()
     }
 
     /// During the faults, drops the call at one of its first `await`s, or after up to `max_wait` times the pace.

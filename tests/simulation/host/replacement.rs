@@ -5,12 +5,14 @@ use std::sync::Arc;
 use tokio::time::{sleep, timeout};
 
 use crate::faults::SPARE;
-use crate::scenario::Mutant;
+use crate::scenario::{Mutant, Protocol};
 use crate::world::{Installation, Role, World};
 
 /// A replacement needs all other voters.
 pub(crate) fn is_possible(world: &World) -> bool {
-    world.scenario.members >= 3 && absent(world).count() <= 1
+    world.scenario.protocol != Protocol::Orchestrator
+        && world.scenario.members >= 3
+        && absent(world).count() <= 1
 }
 
 pub(crate) fn is_under_way(world: &World) -> bool {

@@ -114,7 +114,7 @@ async fn await_progress(world: &World, have_all_met: bool) {
     };
     let lack = match scenario.protocol {
         Protocol::Election => "no leader has stayed for three leases",
-        Protocol::Jobs => "a job still waits although a contractor is idle",
+        Protocol::Jobs | Protocol::Orchestrator => "a job still waits although a contractor is idle",
     };
     judge.require(law, has_progress, format_args!("{limit:?} after the last fault, {lack}"));
     judge.require(law, is_replaced, "a replacement never takes part");

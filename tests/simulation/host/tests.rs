@@ -13,9 +13,10 @@ const SECOND: Duration = Duration::from_secs(1);
 
 /// Long leases and large payloads take long without optimisation. The program `simulate-host` leaves out nothing.
 fn cheap(protocol: Protocol) -> impl Iterator<Item = Scenario> {
-    (0..)
-        .map(Scenario::draw)
-        .filter(move |it| it.protocol == protocol && it.lease <= 2 * SECOND && it.payload <= 2_000)
+    (u64::from(protocol != Protocol::Election)..)
+        .step_by(2)
+        .map(move |seed| Scenario::of(protocol, seed))
+        .filter(|it| it.lease <= 2 * SECOND && it.payload <= 2_000)
 }
 
 fn assert_holds(scenarios: impl Iterator<Item = Scenario>, witnesses: &[&str]) {
@@ -73,6 +74,32 @@ fn jobs_keep_the_laws() {
 }
 
 #[test]
+fn elected_managers_keep_the_laws() {
+    let witnesses = [
+        "a successor begins",
+        "a call is dropped",
+        "a result is read",
+        "a job is removed",
+        "progress is due",
+    ];
+    for managers in [3, 5] {
+        let scenarios = cheap(Protocol::Orchestrator).filter(|scenario| scenario.members == managers);
+        assert_holds(scenarios.take(sized(3, 250)), &witnesses);
+    }
+}
+
+#[test]
+fn elected_managers_can_break_the_laws() {
+    for (mutant, law) in [(Mutant::ThreadsStopLate, Law::OneHolder), (Mutant::DisksGoBack, Law::JobsAreKept)]
+    {
+        let mut scenarios = cheap(Protocol::Orchestrator).filter(|scenario| scenario.members == 3).take(200);
+        let is_noticed =
+            |scenario| run(Scenario { mutant: Some(mutant), ..scenario }).unwrap().broken.contains_key(&law);
+        assert!(scenarios.any(is_noticed), "{mutant:?} never breaks {law:?}");
+    }
+}
+
+#[test]
 fn slow_lookups_long_round_trips_and_silent_addresses_work() {
     let plain = Scenario { members: 2, lease: 4 * SECOND, faults: 0, ..Scenario::draw(1) };
     let scenarios = [
@@ -89,8 +116,9 @@ fn slow_lookups_long_round_trips_and_silent_addresses_work() {
 
 #[test]
 fn the_same_seed_leads_to_the_same_run() {
-    for scenario in
-        [Protocol::Election, Protocol::Jobs].into_iter().flat_map(|it| cheap(it).take(sized(2, 200)))
+    for scenario in [Protocol::Election, Protocol::Jobs, Protocol::Orchestrator]
+        .into_iter()
+        .flat_map(|it| cheap(it).take(sized(2, 200)))
     {
         let seed = scenario.seed;
         let first = run(scenario.clone()).unwrap();

@@ -64,12 +64,14 @@ pub(crate) struct State {
     /// The number of pauses and suspends, which keep work from stopping in time.
     pub(crate) stalls: u64,
     pub(crate) latest_holder: usize,
-    /// The voters that have heard of a leader with their current folders, and so take part.
+    /// The voters or managers that have heard of a leader with their current folders, and so take part.
     pub(crate) participants: BTreeSet<usize>,
     /// The latest replacement's.
     pub(crate) generation: u32,
     pub(crate) retired: Vec<Installation>,
     pub(crate) jobs: BTreeMap<String, Expected>,
+    /// The keys whose jobs have got a result after the last fault.
+    pub(crate) finished: BTreeSet<&'static str>,
     pub(crate) phase: Phase,
 }
 

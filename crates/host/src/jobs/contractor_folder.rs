@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::payload::decode_outcome;
 use super::{KIND, MANAGER_ID};
-use crate::journal::{self, ReadOnly};
+use crate::journal::{self, Migrations, ReadOnly};
 use crate::round_trip::Portable;
 use crate::{Error, runner};
 
@@ -64,7 +64,7 @@ pub fn unreported_results<R: Portable>(
         return Err(invalid("is a manager's folder, not a contractor's: open it with `Manager::start`"));
     }
 
-    let disk: ContractorDisk = folder.state(owner, VERSION).map_err(host_error)?;
+    let disk: ContractorDisk = folder.state(owner, VERSION, Migrations::new()).map_err(host_error)?;
     let results = disk.results.by_attempt.into_iter();
     Ok(results.map(|(attempt, json)| (attempt.get(), decode_outcome(&json).map_err(Error::Failed))).collect())
 }

@@ -60,13 +60,14 @@ impl ReadOnly {
         Ok(Some(head.identity))
     }
 
-    /// The result of all writes in the journal with the identity `"{owner}, version {version}"`.
-    pub(crate) fn state<D>(&self, owner: &str, version: u32) -> Result<D, Error>
+    /// The result of all writes in the journal with the identity `"{owner}, version {version}"`, or with an earlier version that
+    /// has a migration.
+    pub(crate) fn state<D>(&self, owner: &str, version: u32, migrations: Migrations<D>) -> Result<D, Error>
     where
         D: Durable<Write: DeserializeOwned> + DeserializeOwned,
     {
-        let owner = Owner { name: owner, version: Some(version), oldest: None };
-        Ok(recovery::recover(self, &owner, Migrations::new())?.state)
+        let owner = Owner { name: owner, version: Some(version), oldest: migrations.oldest() };
+        Ok(recovery::recover(self, &owner, migrations)?.state)
     }
 }
 

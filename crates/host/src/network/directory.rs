@@ -13,6 +13,7 @@ use crate::journal::{self, Addresses};
 
 /// A host name has at most 253 bytes.
 const MAX_ADDRESS_BYTES: usize = 300;
+const MAX_NAMED_MEMBERS: usize = 12;
 
 /// What one node knows about the others.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -33,6 +34,13 @@ impl<T> Network<T> {
             connected: peers.iter().filter(|peer| peer.is_connected()).map(|peer| peer.id).collect(),
             disks: self.disks().map(Disks::ids).unwrap_or_default(),
         }
+    }
+
+    /// Where this node reaches the other members, as far as that fits into a handshake with a guest.
+    pub(crate) fn addresses(&self, members: NodeSet) -> BTreeMap<NodeId, String> {
+        let peers = members.iter().filter_map(|member| self.shared.peer(member));
+        let fitting = peers.filter(|peer| peer.address.len() <= MAX_ADDRESS_BYTES).take(MAX_NAMED_MEMBERS);
+        fitting.map(|peer| (peer.id, peer.address.clone())).collect()
     }
 
     /// The addresses that this node would not know after a restart.

@@ -55,14 +55,14 @@ impl Status {
 
 /// What nodes ask each other for an operator.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Operation {
+pub(crate) enum Operation {
     Report,
     /// Take the next step of this change.
     Change(Change),
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Outcome {
+pub(crate) enum Outcome {
     /// Every packet is as large as its largest variant, so this one is boxed.
     Status(Box<Status>),
     /// Whether the change is complete.

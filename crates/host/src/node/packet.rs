@@ -6,7 +6,7 @@ use crate::network::Directory;
 
 /// What nodes send each other: the messages of their machines, and the requests of their callers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Packet<T, Q, A> {
+pub(crate) enum Packet<T, Q, A> {
     Message(T),
     /// Somebody asks the sender, but the receiver is the leader. The sender has given the request this number.
     Ask(u64, Q),
@@ -24,5 +24,5 @@ pub(super) enum Packet<T, Q, A> {
     Directory(Directory),
 }
 
-pub(super) type PacketOf<M> =
+pub(crate) type PacketOf<M> =
     Packet<<M as althing::Machine>::Message, <M as Hosted>::Request, <M as Hosted>::Answer>;

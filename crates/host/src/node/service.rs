@@ -20,8 +20,9 @@ use super::runnable::Runnable;
 use crate::journal::storage::Storage;
 use crate::journal::{self, DiskIdFile};
 use crate::log;
+use crate::network::guests::Lobby;
 use crate::network::{Compatibility, Incoming, Network};
-use crate::runner::{self, Layer, TIME_SLICE};
+use crate::runner::{self, Layer, Observer, TIME_SLICE};
 
 /// How long a node may take to stop. Until then, it waits for answers, and a leader for another node to take over.
 const FAREWELL: Duration = Duration::from_secs(1);
@@ -69,6 +70,8 @@ pub(super) struct Service<M: Runnable> {
     /// `Some` once the folder was deleted.
     read_only: Option<ReadOnly<M>>,
     pub(super) backup_command: Option<String>,
+    /// Looks after the node's guests, if it takes any.
+    pub(super) observer: Option<Box<dyn Observer<M, PacketOf<M>>>>,
 }
 
 impl<M: Runnable> Layer<M> for Service<M> {
@@ -81,6 +84,10 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     fn packet(message: M::Message) -> PacketOf<M> {
         Packet::Message(message)
+    }
+
+    fn guests(&self) -> Option<Arc<dyn Lobby<PacketOf<M>>>> {
+        self.observer.as_ref()?.guests()
     }
 
     fn backup_command(&self) -> Option<&str> {
@@ -121,6 +128,14 @@ impl<M: Runnable> Layer<M> for Service<M> {
     fn receive(&mut self, incoming: Incoming<PacketOf<M>>, core: &mut Core<M>) {
         self.meet_peers(core);
         match incoming {
+            Incoming::Message { from, message: Packet::Message(message) }
+                if let Some(observer) = self.observer_of(from) =>
+            {
+                observer.handle(Event::Message { from, message }, core);
+            }
+            Incoming::Unreachable(node) if let Some(observer) = self.observer_of(node) => {
+                observer.connection_changed(node, core);
+            }
             Incoming::Message { message: Packet::Message(_), .. } if self.founding.holds_back() => {}
             // The successor may stop, too. If it could hand back to this node, which is about to end, nobody would lead.
             Incoming::Message { message: Packet::Message(_), .. } if self.is_replaced => {}
@@ -185,11 +200,17 @@ impl<M: Runnable> Layer<M> for Service<M> {
         }
     }
 
-    fn postpone(&mut self, _: M::Timer, _: Duration, now: Duration) -> Option<Duration> {
-        self.founding.holds_back().then(|| now + FOUNDING_PAUSE)
+    fn postpone(&mut self, timer: M::Timer, due: Duration, now: Duration) -> Option<Duration> {
+        if self.founding.holds_back() {
+            return Some(now + FOUNDING_PAUSE);
+        }
+        self.observer.as_mut()?.postpone(timer, due, now)
     }
 
     fn close_batch(&mut self, core: &mut Core<M>) {
+        if let Some(observer) = &mut self.observer {
+            observer.close_batch(core, false);
+        }
         self.callers.look(&core.network);
         if self.next_tick <= Instant::now() {
             self.tick(core);
@@ -218,10 +239,13 @@ impl<M: Runnable> Layer<M> for Service<M> {
     }
 
     fn has_backlog(&self) -> bool {
-        self.has_backlog
+        self.has_backlog || self.observer.as_ref().is_some_and(|observer| observer.has_backlog())
     }
 
     fn output(&mut self, output: M::Output, core: &Core<M>) {
+        if let Some(observer) = &mut self.observer {
+            observer.output(output.clone());
+        }
         match M::report(output) {
             Report::Answer(number, answer) => self.callers.end(number, Ok(answer), &core.network),
             Report::Refused(requests) => {
@@ -254,6 +278,9 @@ impl<M: Runnable> Layer<M> for Service<M> {
 
     fn settled(&mut self, core: &mut Core<M>) {
         self.meet_peers(core);
+        if let Some(observer) = &mut self.observer {
+            observer.settled(&core.machine, &mut core.timers);
+        }
         self.callers.end_batch(&core.network);
         self.callers.deliver();
         if let Some(leader) = self.reported.take() {
@@ -346,7 +373,13 @@ impl<M: Runnable> Service<M> {
             next_tick: Instant::now(),
             read_only: None,
             backup_command: None,
+            observer: None,
         }
+    }
+
+    /// The observer, if this node is a guest.
+    fn observer_of(&mut self, node: NodeId) -> Option<&mut dyn Observer<M, PacketOf<M>>> {
+        self.observer.as_deref_mut().filter(|_| node.server().is_err())
     }
 
     fn meet_peers(&mut self, core: &Core<M>) {
@@ -360,7 +393,11 @@ impl<M: Runnable> Service<M> {
         self.gossip(core);
 
         let status = core.machine.status();
-        for member in status.voters.union(status.learners) {
+        let members = status.voters.union(status.learners);
+        if let Some(guests) = self.guests() {
+            guests.set_hosts(core.network.addresses(members));
+        }
+        for member in members {
             if core.network.is_in_transit(member)
                 && let Some(input) = M::in_transit(member)
             {

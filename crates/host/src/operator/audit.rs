@@ -10,7 +10,7 @@ use clap::Args;
 
 use super::commands::print;
 use super::error::Error;
-use super::program::numbers;
+use crate::cluster_name::numbers;
 
 /// The command `audit`.
 #[derive(Args)]

@@ -3,7 +3,7 @@ use std::path::PathBuf;
 use althing::NodeId;
 use clap::Args;
 
-use super::flags::read_number;
+use super::member_flags::read_number;
 use super::program::Program;
 use crate::certificates::{self, AUTHORITY_DAYS, Certificates};
 

@@ -14,8 +14,8 @@ use serde_json::json;
 
 use super::backup_file::Reader;
 use super::error::Error;
-use super::flags::read_number;
 use super::http::{BACKUP, MEMBERS, MemberList};
+use super::member_flags::read_number;
 use super::members::{Member, Progress, Role};
 use super::new_file::NewFile;
 use super::remote::{Remote, call, next_bytes};

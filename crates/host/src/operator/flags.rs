@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::marker::PhantomData;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -12,9 +10,11 @@ use althing::replicated::{self, Replicable, Replicated, Rules, Timer};
 use althing::{NodeId, NodeSet};
 use clap::Args;
 
-use super::default_folder::{self, default_folder};
+use super::default_folder;
 use super::error::Error;
-use super::program::{FOUNDERS, Program, full_name, quoted};
+use super::member_flags::MemberFlags;
+use super::program::{Program, quoted};
+use crate::cluster_name::{FOUNDERS, full_name};
 use crate::journal::storage::{Folder, Storage};
 use crate::journal::{self, Migrations};
 use crate::network::own_user::PeerSockets;
@@ -26,45 +26,14 @@ use crate::{log, network};
 #[group(skip)]
 #[command(about = None, long_about = None, next_help_heading = "Data and cluster")]
 pub struct ClusterFlags<P: Program> {
-    #[arg(long, help = default_folder::help::<P>("Where to keep the data"), value_name = "DIR")]
-    data: Option<PathBuf>,
-    /// The number of this server
-    #[arg(long, default_value = "0", value_parser = read_number, value_name = "NUMBER")]
-    id: NodeId,
-    /// All servers, and where this one reaches them: 0=127.0.0.1:7400,1=127.0.0.1:7401
-    #[arg(long, value_delimiter = ',', value_parser = read_peer, value_name = "NUMBER=ADDRESS,...")]
-    peers: Vec<(NodeId, String)>,
-    /// Where the other servers connect
-    #[arg(long, default_value = "127.0.0.1:0", value_name = "ADDRESS")]
-    peer_listen: SocketAddr,
-    /// The servers with which the cluster began, if others have joined since [default: all in --peers]
-    #[arg(long, value_delimiter = ',', value_parser = read_number, value_name = "NUMBER,...")]
-    founders: Vec<NodeId>,
-    /// The cluster's name. If servers of several clusters could reach each other, give each cluster its own
-    #[arg(long, default_value = P::NAME, value_name = "NAME")]
-    cluster: String,
+    #[command(flatten)]
+    member: MemberFlags<P>,
     /// How long a leader may be silent before the others replace it (they wait up to twice this)
     #[arg(long, default_value = "300ms", value_parser = humantime::parse_duration, value_name = "DURATION")]
     election_timeout: Duration,
     /// Record everything that the server sees and does in a new file of this folder, for the command `audit`
     #[arg(long, value_name = "DIR")]
     record: Option<PathBuf>,
-    #[arg(skip)]
-    program: PhantomData<fn() -> P>,
-}
-
-/// Reads the number of a server.
-///
-/// # Errors
-/// If it is no number, or too high.
-pub fn read_number(text: &str) -> Result<NodeId, Error> {
-    let number = text.trim().parse().ok().and_then(|number| NodeId::new(number).ok());
-    number.ok_or_else(|| Error::Usage(format!("servers have numbers from 0 to {}", NodeId::LIMIT - 1)))
-}
-
-fn read_peer(text: &str) -> Result<(NodeId, String), Error> {
-    let (number, address) = text.split_once('=').ok_or_else(|| usage("write it as NUMBER=ADDRESS"))?;
-    Ok((read_number(number)?, address.to_string()))
 }
 
 fn usage(problem: impl ToString) -> Error {
@@ -74,16 +43,12 @@ fn usage(problem: impl ToString) -> Error {
 impl<P: Program> ClusterFlags<P> {
     /// This server.
     pub fn id(&self) -> NodeId {
-        self.id
+        self.member.id
     }
 
     /// The folder of its data. If the default is ambiguous, this is [`Program::DATA`], and [`ClusterFlags::config`] fails.
     pub fn folder(&self) -> PathBuf {
-        self.find_folder().unwrap_or_else(|_| P::DATA.into())
-    }
-
-    fn find_folder(&self) -> Result<PathBuf, Error> {
-        self.data.clone().map_or_else(default_folder::<P>, Ok)
+        self.member.find_folder().unwrap_or_else(|_| P::DATA.into())
     }
 
     /// How to host a replica whose machine's timers run for `duration`. Set [`network::Config::tls`] in the result to
@@ -98,15 +63,18 @@ impl<P: Program> ClusterFlags<P> {
     where
         Replicated<M, R>: Recordable<Timer = Timer<M::Timer>>,
     {
-        let peers: BTreeMap<_, _> = self.peers.iter().cloned().collect();
-        if !peers.is_empty() && !peers.contains_key(&self.id) {
+        let peers: BTreeMap<_, _> = self.member.peers.iter().cloned().collect();
+        if !peers.is_empty() && !peers.contains_key(&self.member.id) {
             return Err(usage("--peers must list all servers, including this one"));
         }
-        if peers.len() > 1 && self.peer_listen.port() == 0 {
+        if peers.len() > 1 && self.member.peer_listen.port() == 0 {
             return Err(usage("the other servers cannot know where to connect: set --peer-listen"));
         }
-        let cluster = full_name(&self.cluster, self.founders());
-        let network = network::Config { peers, ..network::Config::new(&cluster, self.id, self.peer_listen) };
+        let cluster = full_name(&self.member.cluster, self.member.founders());
+        let network = network::Config {
+            peers,
+            ..network::Config::new(&cluster, self.member.id, self.member.peer_listen)
+        };
         let election_timeout = self.election_timeout;
         let timers = move |timer| match timer {
             Timer::Raft(timer) => timer.duration(election_timeout),
@@ -116,7 +84,7 @@ impl<P: Program> ClusterFlags<P> {
             program: format!("{} {}", P::NAME, P::VERSION),
             version: P::DATA_VERSION,
             recorder: self.record.as_ref().map(Recorder::new),
-            ..node::Config::new(self.find_folder()?, network, timers)
+            ..node::Config::new(self.member.find_folder()?, network, timers)
         })
     }
 
@@ -125,25 +93,18 @@ impl<P: Program> ClusterFlags<P> {
     /// # Errors
     /// If it would have to join servers that it doesn't know.
     pub fn replica<M: Replicable>(&self, machine: M::Config) -> Result<replicated::Config<M>, Error> {
-        let members = if self.founders().contains(self.id) {
-            Membership::new(self.founders(), NodeSet::EMPTY).map_err(usage)?
-        } else if self.peers.iter().any(|(id, _)| *id != self.id) {
+        let members = if self.member.founders().contains(self.member.id) {
+            Membership::new(self.member.founders(), NodeSet::EMPTY).map_err(usage)?
+        } else if self.member.peers.iter().any(|(id, _)| *id != self.member.id) {
             Membership::UNKNOWN
         } else {
             return Err(usage(format!(
                 "server {} joins others: list them and itself in --peers",
-                self.id.get()
+                self.member.id.get()
             )));
         };
-        Ok(replicated::Config::new(raft::Config::new(self.id, members), machine))
-    }
-
-    fn founders(&self) -> NodeSet {
-        if self.founders.is_empty() {
-            self.peers.iter().map(|(id, _)| *id).chain([self.id]).collect()
-        } else {
-            self.founders.iter().copied().collect()
-        }
+        let raft = raft::Config::new(self.member.id, members).with_priority(self.member.priority);
+        Ok(replicated::Config::new(raft, machine))
     }
 
     /// Starts the node, like [`Node::start`]. If its folder belongs to another server, the error names the right flags.
@@ -171,7 +132,8 @@ impl<P: Program> ClusterFlags<P> {
         config: node::Config<M>,
         machine: M::Config,
     ) -> Result<Node<M>, Error> {
-        let (folder, owner) = (config.folder.clone(), format!("{}, {},", config.network.cluster, self.id));
+        let (folder, owner) =
+            (config.folder.clone(), format!("{}, {},", config.network.cluster, self.member.id));
         let open = move || {
             let file = folder.display().to_string();
             open(folder).map_err(|source| journal::Error::Io { file, source })
@@ -182,7 +144,7 @@ impl<P: Program> ClusterFlags<P> {
         let started = Node::start_as_server(open, sockets, migrations, config, machine, backup).await;
         let node = started.map_err(|error| explain(&error, &owner).unwrap_or_else(|| error.into()))?;
 
-        if self.data.is_none() {
+        if self.member.data.is_none() {
             log::info!("the data is in {}", folder.display());
         }
         Ok(node)

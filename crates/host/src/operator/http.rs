@@ -31,7 +31,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::time::sleep;
 
 use super::error::Error;
-use super::flags::read_number;
+use super::member_flags::read_number;
 use super::members::{Member, Progress};
 use super::server::Operator;
 use crate::monitoring::Measured;

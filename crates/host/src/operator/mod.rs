@@ -6,6 +6,7 @@
 //! |---|---|---|
 //! | both | [`Program`] | names your program, for defaults and messages |
 //! | server | [`ClusterFlags`] | `--id`, `--data`, `--peers`, `--record` and so on. Starts the node |
+//! | server | [`MemberFlags`] | those of the flags that the managers of a job queue take |
 //! | server | [`Operator`] | reports the members, changes them, checks health, and copies the state |
 //! | server | [`http`] | the same as routes |
 //! | both | [`tls`] | encrypts the connections of clients |
@@ -28,6 +29,7 @@ mod default_folder;
 mod error;
 mod flags;
 pub mod http;
+mod member_flags;
 mod members;
 mod new_file;
 mod program;
@@ -42,12 +44,16 @@ pub use backup_file::Backup;
 pub use certificate_flags::CertificateFlags;
 pub use commands::{Command, Members, print_status, repeat_change};
 pub use error::Error;
-pub use flags::{ClusterFlags, read_number};
+pub use flags::ClusterFlags;
+pub use member_flags::{MemberFlags, read_number};
 pub use members::{Member, Progress, Role, State};
 pub use new_file::NewFile;
-pub use program::{FOUNDERS, Program, numbers};
+pub use program::Program;
 pub use remote::{Loopback, Remote};
 pub use restore::Restore;
+#[cfg(feature = "jobs")]
+pub(crate) use restore::{Peers, Source};
 pub use server::Operator;
 
+pub use crate::cluster_name::{FOUNDERS, numbers};
 pub use crate::network::own_user::is_own_user;

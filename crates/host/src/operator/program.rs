@@ -1,9 +1,4 @@
-//! The names of a program and of its clusters.
-
-use althing::NodeSet;
-
-/// In a cluster's full name, its founders follow this.
-pub const FOUNDERS: &str = " on servers ";
+//! The names of a program.
 
 /// Describes your program. Implement it for any type, such as that of your arguments.
 pub trait Program: 'static {
@@ -18,16 +13,6 @@ pub trait Program: 'static {
     const SERVE: &'static str = Self::NAME;
     /// The [version](crate::node::Config::version) of the machine's types, in folders, snapshots and backups.
     const DATA_VERSION: u32 = 1;
-}
-
-/// The numbers of these servers, such as `0,1,2`.
-pub fn numbers(servers: NodeSet) -> String {
-    servers.iter().map(|id| id.get().to_string()).collect::<Vec<_>>().join(",")
-}
-
-/// Servers of clusters that began with other members must not meet, nor use each other's data: they could lose writes.
-pub(super) fn full_name(cluster: &str, founders: NodeSet) -> String {
-    format!("{cluster}{FOUNDERS}{}", numbers(founders))
 }
 
 /// A word that a shell passes on unchanged, for commands that an operator is to copy.

@@ -13,7 +13,8 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use super::backup_file::{Backup, Header};
 use super::error::Error;
 use super::members::{self, Member, Progress};
-use super::program::{FOUNDERS, Program, quoted};
+use super::program::{Program, quoted};
+use crate::cluster_name::FOUNDERS;
 use crate::monitoring::Measured;
 use crate::node::{self, Node, Portable, Runnable, Status};
 
@@ -43,8 +44,13 @@ impl<M: Hosted> Clone for Operator<M> {
 impl<M: Runnable> Operator<M> {
     /// `probe` is a request that changes nothing. Its answer shows that the leader has a majority.
     pub fn new<P: Program>(node: Node<M>, probe: M::Request) -> Self {
+        Self::of_version::<P>(node, probe, P::DATA_VERSION)
+    }
+
+    /// For a machine of this package, whose data has a version of its own.
+    pub(crate) fn of_version<P: Program>(node: Node<M>, probe: M::Request, data_version: u32) -> Self {
         let backups = Semaphore::new(1).into();
-        Self { node, probe, name: P::NAME, serve: P::SERVE, data_version: P::DATA_VERSION, backups }
+        Self { node, probe, name: P::NAME, serve: P::SERVE, data_version, backups }
     }
 
     /// Like [`Node::ended`]. If the server has lost its disk, the error names the command that replaces it.

@@ -182,6 +182,10 @@ pub(crate) fn spawn_thread(id: NodeId, task: Task) -> Result<(), Error> {
 }
 
 impl<O> Handle<O> {
+    pub(crate) async fn why_stopped(&self) -> Arc<Error> {
+        self.ended.cause().await
+    }
+
     pub(crate) async fn ended(&self) -> Result<(), Arc<Error>> {
         self.ended.result().await
     }

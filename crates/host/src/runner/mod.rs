@@ -21,7 +21,6 @@ use crate::journal::Migrations;
 use crate::journal::storage::Storage;
 use crate::network::Sockets;
 pub use config::Config;
-#[cfg(any(feature = "election", feature = "jobs"))]
 pub(crate) use direct::Observer;
 use direct::{Direct, Order};
 pub use error::Error;
@@ -198,7 +197,7 @@ impl<M: Serializable> Runner<M> {
     }
 
     pub(crate) async fn why_stopped(&self) -> Arc<Error> {
-        self.0.ended.cause().await
+        self.0.why_stopped().await
     }
 
     #[cfg(feature = "election")]

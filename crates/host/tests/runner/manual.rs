@@ -61,6 +61,17 @@ async fn manage_large_team(setup: althing_host::Setup) -> Fallible<althing_host:
     Ok(manager)
 }
 
+async fn elect_managers(id: u8) -> Fallible<(althing_host::jobs::Manager<Text, Count>, Contractor)> {
+    use althing_host::jobs::Manager;
+    use althing_host::{Setup, Timing};
+
+    let managers = ["127.0.0.1:7500", "127.0.0.1:7501", "127.0.0.1:7502"];
+    let setup = Setup::new("word-count", id, format!("data/{id}"));
+    let manager = Manager::<Text, Count>::join(setup, managers, Timing::default()).await?;
+    let contractor = Contractor::join_any("word-count", managers);
+    Ok((manager, contractor))
+}
+
 async fn contract() -> Fallible<()> {
     use tracing_subscriber::{filter::Targets, fmt, prelude::*};
 

@@ -7,6 +7,10 @@ mod computers;
 mod conformance;
 #[cfg(feature = "jobs")]
 mod contractor_folders;
+#[cfg(all(feature = "election", feature = "jobs"))]
+mod elected_managers;
+#[cfg(all(feature = "jobs", feature = "operator"))]
+mod elected_operations;
 #[cfg(feature = "election")]
 mod election;
 mod encoding;

@@ -1,0 +1,50 @@
+//! Gives a new leader the time to copy its state.
+//!
+//! A leader copies all jobs in one step before it runs the manager, and sends no heartbeat meanwhile. With a million jobs, that
+//! can take longer than an election timeout. The followers would then depose it, and each of its successors.
+
+use std::time::Duration;
+
+use althing::raft::{Command, Index, Raft, Term};
+
+use super::election_timeout;
+use crate::Timing;
+
+/// The followers wait for a lease at first. That doubles with each leader in a row that has not begun, up to this often.
+const MAX_DOUBLINGS: u32 = 4;
+
+pub(super) struct Takeover {
+    timing: Timing,
+    /// The latest term that had a leader.
+    term: Term,
+    /// How many leaders in a row have not begun.
+    failures: u32,
+    /// `Some` until the latest leader has begun. No election starts here before this time.
+    deadline: Option<Duration>,
+}
+
+impl Takeover {
+    pub(super) fn new(timing: Timing) -> Self {
+        Self { timing, term: Term::default(), failures: 0, deadline: None }
+    }
+
+    pub(super) fn watch(&mut self, raft: &Raft<impl Command>, now: Duration) {
+        if raft.leader().is_some() && self.term != raft.term() {
+            self.term = raft.term();
+            self.failures = if self.deadline.is_some() { MAX_DOUBLINGS.min(self.failures + 1) } else { 0 };
+            self.deadline = Some(now + self.timing.lease() * (1 << self.failures));
+        }
+
+        // A term's first entry has no command. The manager begins with a write, so it has begun if the term has another entry.
+        let log = raft.log();
+        let previous = Index::new(log.last().index.get().saturating_sub(1));
+        self.deadline.take_if(|_| {
+            log.last().term == self.term && log.term_at(previous).is_none_or(|term| term == self.term)
+        });
+    }
+
+    /// The new deadline of an election timer that is due, if the leader may still be copying.
+    pub(super) fn postpone(&self, now: Duration) -> Option<Duration> {
+        self.deadline.filter(|deadline| now < *deadline).map(|_| now + election_timeout(self.timing))
+    }
+}

@@ -10,22 +10,24 @@ use serde::{Deserialize, Serialize};
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
 
-/// The manager or a contractor of a contract net that counts words. Start each in a terminal of its own, and then kill or
-/// pause any of them.
+/// One of three agents that count words. Start each in a terminal of its own, and then kill or pause any of them.
 #[derive(Parser)]
-pub struct Arguments {
-    /// 0 for the manager, any other number for a contractor. A lower number bids less
+pub struct Agent {
+    /// This agent's place in --peers, from 0. A lower number bids less
     pub id: u8,
-    /// The manager's address
-    #[arg(long, default_value = "127.0.0.1:7500")]
-    pub manager: String,
-    /// For the manager: how long a contractor may work without hearing from it
+    /// The addresses of all agents. The first election waits until all of them have started
+    #[arg(long, value_delimiter = ',', default_value = "127.0.0.1:7500,127.0.0.1:7501,127.0.0.1:7502")]
+    pub peers: Vec<String>,
+    /// The running agent with the highest priority comes to lead [default: its id]
+    #[arg(long)]
+    priority: Option<u8>,
+    /// How long an agent may work on a text without hearing from the leader
     #[arg(long, default_value = "1s", value_parser = humantime::parse_duration)]
     pub lease: Duration,
-    /// For the manager: how many texts it submits
+    /// How many texts this agent submits
     #[arg(long, default_value_t = 40)]
     texts: u16,
-    /// For the manager: the folder for its journal
+    /// The folder for the agents' journals
     #[arg(long, default_value = "word-count-data")]
     data: PathBuf,
 }
@@ -40,10 +42,11 @@ pub struct Text {
 pub struct Count {
     words: usize,
     contractor: u8,
+    token: u64,
 }
 
-impl Arguments {
-    pub fn read() -> Self {
+impl Agent {
+    pub fn from_arguments() -> Self {
         let levels = std::env::var("RUST_LOG").ok().and_then(|levels| levels.parse::<Targets>().ok());
         let levels = levels.unwrap_or_else(|| Targets::new().with_default(LevelFilter::INFO));
         tracing_subscriber::registry()
@@ -55,6 +58,10 @@ impl Arguments {
 
     pub fn folder(&self) -> PathBuf {
         self.data.join(self.id.to_string())
+    }
+
+    pub fn priority(&self) -> u8 {
+        self.priority.unwrap_or(self.id)
     }
 
     pub fn texts(&self) -> Vec<Text> {
@@ -72,7 +79,7 @@ pub async fn count(text: Text, contractor: u8, token: u64) -> Count {
         words += 1;
         print_line(&format!("contractor {contractor} with token {token}: {} word {words}", text.title));
     }
-    Count { words, contractor }
+    Count { words, contractor, token }
 }
 
 /// `println!` would panic if nobody reads the output any more, and a panic fails a job for good.
@@ -82,6 +89,6 @@ pub fn print_line(line: &str) {
 
 impl fmt::Display for Count {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} words, counted by contractor {}", self.words, self.contractor)
+        write!(f, "{} words, counted by contractor {} with token {}", self.words, self.contractor, self.token)
     }
 }

@@ -1,35 +1,47 @@
-//! A manager and its contractors count words. Everything about althing is in this file; `docs/library/jobs-on-tokio.md` explains it.
+//! Three equal agents count words. Each is a manager and a contractor, and the managers elect the one that awards the texts.
+//! Everything about althing is in this file; `docs/library/elected-managers.md` explains it.
 
 mod counting;
 
 use althing_host::jobs::{Contractor, Manager};
 use althing_host::{Lease, Setup, Timing, told_to_stop};
-use counting::{Arguments, Count, Text};
+use counting::{Agent, Count, Text};
+
+const GROUP: &str = "word-count";
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> anyhow::Result<()> {
-    let arguments = Arguments::read();
-    if arguments.id == 0 { manage(arguments).await } else { contract(arguments).await }
+    let agent = Agent::from_arguments();
+    let mut setup = Setup::new(GROUP, agent.id, agent.folder());
+    setup.priority = agent.priority();
+    let manager = Manager::join(setup, &agent.peers, Timing::new(agent.lease)?).await?;
+
+    let result = tokio::select! {
+        Err(error) = collect(&manager, agent.texts()) => Err(error),
+        result = contract(&agent) => result,
+    };
+    manager.shutdown().await?; // A leader hands over to the highest remaining priority.
+    Ok(result?)
 }
 
-async fn manage(arguments: Arguments) -> anyhow::Result<()> {
-    let setup = Setup::new("word-count", 0, arguments.folder());
-    let timing = Timing::new(arguments.lease)?;
-    let manager = Manager::<Text, Count>::start(setup, &arguments.manager, timing).await?;
-    let texts = arguments.texts();
+/// Any manager takes these calls, whether it leads or not.
+async fn collect(manager: &Manager<Text, Count>, texts: Vec<Text>) -> Result<(), althing_host::Error> {
     for text in &texts {
-        manager.submit(&text.title, text).await?; // After a restart, this changes nothing.
+        manager.submit(&text.title, text).await?; // If any agent has submitted this text before, nothing changes.
     }
-    for text in &texts {
-        counting::print_line(&format!("{}: {}", text.title, manager.result(&text.title).await?));
+
+    for title in manager.keys().await? {
+        counting::print_line(&format!("{title}: {}", manager.result(&title).await?));
     }
-    Ok(manager.shutdown().await?)
+    counting::print_line(
+        "All texts are counted. This agent keeps serving the others until you press Ctrl-C.",
+    );
+    Ok(())
 }
 
-async fn contract(arguments: Arguments) -> anyhow::Result<()> {
-    let id = arguments.id;
-    let bid = |text: &Text| Some(text.body.len() as u64 * u64::from(id)); // `None` would pass.
+async fn contract(agent: &Agent) -> Result<(), althing_host::Error> {
+    let id = agent.id;
+    let bid = |text: &Text| Some(text.body.len() as u64 * (1 + u64::from(id))); // `None` would decline the text.
     let work = |text: Text, lease: Lease| counting::count(text, id, lease.token());
-    let contractor = Contractor::join("word-count", &arguments.manager);
-    Ok(contractor.run_until(bid, work, told_to_stop()).await?) // Ctrl-C lets it finish its text.
+    Contractor::join_any(GROUP, &agent.peers).run_until(bid, work, told_to_stop()).await // Ctrl-C lets it finish its text.
 }

@@ -11,85 +11,95 @@ use althing_test_support::sized;
 use althing_torture::example::{Example, actions, lines_of_code, longest_overlap};
 use anyhow::Result;
 
-/// Longer than the manager waits for a lease to end.
-const OUTAGE: Duration = Duration::from_millis(600);
+const AGENTS: usize = 3;
+/// Longer than the leader waits for a lease to end.
+const OUTAGE: Duration = Duration::from_millis(1_200);
 
-fn start(example: &mut Example, process: usize, texts: usize) -> Result<()> {
-    let manager = example.address(process, 0);
-    example.start(process, &["--lease", "250ms", "--texts", &texts.to_string(), "--manager", &manager])
+fn start(example: &mut Example, agent: usize, texts: usize) -> Result<()> {
+    let peers: Vec<_> = (0..AGENTS).map(|peer| example.address(agent, peer)).collect();
+    example.start(agent, &["--lease", "500ms", "--texts", &texts.to_string(), "--peers", &peers.join(",")])
 }
 
-/// Each round has one new text, so that an idle contractor takes over as early as the manager allows.
+/// Each round has one new text, so that an idle agent takes over as early as the leader allows. Nobody submits that text again
+/// before it has its result, so the round would never end if its job were lost.
 #[tokio::test]
-async fn no_task_has_two_workers_or_two_results() -> Result<()> {
-    let mut example = Example::new(env!("CARGO_BIN_EXE_word-count"), 4).await?;
-    (1..4).try_for_each(|contractor| start(&mut example, contractor, 0))?;
-    let rounds = sized(4, 100);
+async fn no_job_is_lost_or_has_two_workers_or_two_results() -> Result<()> {
+    let mut example = Example::new(env!("CARGO_BIN_EXE_word-count"), AGENTS).await?;
+    (1..AGENTS).try_for_each(|agent| start(&mut example, agent, 0))?;
+
+    let rounds = sized(4, 108);
+    let mut paused = BTreeSet::new();
     for text in 0..rounds {
-        start(&mut example, 0, text + 1)?;
+        start(&mut example, text % AGENTS, text + 1)?;
         let title = format!("text-{text} ");
-        let worker =
-            example.wait(|printed| actions(printed).rfind(|it| it.text.starts_with(&title))).await?.process;
-        match text % 5 {
-            0 => example.links.isolate(worker),
-            1 => example.pause(worker, OUTAGE).await?,
-            2 => start(&mut example, worker, 0)?,
-            3 => start(&mut example, 0, text + 1)?,
-            _ => example.pause(0, OUTAGE).await?,
+        let action = |printed: &str| actions(printed).rfind(|action| action.text.starts_with(&title));
+        let worker = example.wait(action).await?.process;
+
+        // Over 36 rounds, each fault hits the worker and both other agents, whichever of the three has submitted the text.
+        let victim = (worker + text / 12) % AGENTS;
+        match text % 4 {
+            0 => {
+                example.links.isolate(victim);
+                tokio::time::sleep(OUTAGE).await;
+                example.links.mend();
+            }
+            1 => {
+                paused.insert(text);
+                example.pause(victim, OUTAGE).await?;
+            }
+            2 => start(&mut example, victim, 0)?,
+            _ => (0..AGENTS).try_for_each(|agent| start(&mut example, agent, 0))?,
         }
         example.wait(|printed| printed.find(&format!("text-{text}: {} words", 20 + text % 5))).await?;
-        example.links.mend();
     }
+
     let printed = example.printed()?;
     for text in 0..rounds {
-        // Each start of the manager prints all results again.
+        // Each start of an agent prints all results again, with their tokens.
         let results: BTreeSet<_> =
             printed.lines().filter(|line| line.starts_with(&format!("text-{text}:"))).collect();
+        assert_eq!(results.len(), 1, "text {text}:\n{printed}");
+
         let work = actions(&printed).filter(|action| action.text.starts_with(&format!("text-{text} ")));
-        let is_paused = text % 5 == 1;
-        assert!(
-            results.len() == 1 && longest_overlap(work) <= sized(1, is_paused.into()),
-            "text {text}:\n{printed}"
-        );
+        assert!(longest_overlap(work) <= sized(1, paused.contains(&text).into()), "text {text}:\n{printed}");
     }
     let attempts: BTreeSet<_> = actions(&printed).map(|action| action.token).collect();
     assert!(attempts.len() > rounds, "no work was interrupted");
     Ok(())
 }
 
-/// Nobody reads the pipe, as after the end of `tee` in `2>&1 | tee log`. The manager succeeds only if it gets the result.
+/// Nobody reads the pipe, as after the end of `tee` in `2>&1 | tee log`. Only the last agent's output is kept.
 #[test]
-fn the_manager_and_a_contractor_go_on_without_their_logs() -> Result<()> {
+fn agents_go_on_without_their_logs() -> Result<()> {
     let folder = Folder::create();
-    let port = Port::reserve();
-    let start = |id: &str| -> Result<Process> {
+    let ports = [(); AGENTS].map(|()| Port::reserve());
+    let peers = ports.each_ref().map(|port| port.address.to_string()).join(",");
+    let output = folder.path("output");
+
+    let mut agents = Vec::new();
+    for id in 0..AGENTS {
         let (_, pipe) = io::pipe()?;
         let mut command = Command::new(env!("CARGO_BIN_EXE_word-count"));
-        command.args([
-            id,
-            "--texts",
-            "1",
-            "--manager",
-            &port.address.to_string(),
-            "--data",
-            &folder.path(""),
-        ]);
-        Ok(Process(command.stdout(pipe.try_clone()?).stderr(pipe).spawn()?))
-    };
-    let mut manager = start("0")?;
-    let mut contractor = start("1")?;
+        command.args([&id.to_string(), "--texts", "3", "--peers", &peers, "--data", &folder.path("")]);
+        command.stdout(pipe.try_clone()?).stderr(pipe);
+        if id == AGENTS - 1 {
+            command.stdout(std::fs::File::create(&output)?);
+        }
+        agents.push(Process(command.spawn()?));
+    }
 
     let began = Instant::now();
-    while manager.0.try_wait()?.is_none() {
-        assert_eq!(contractor.0.try_wait()?, None);
-        assert!(began.elapsed() < Duration::from_secs(300), "the manager gets no result");
+    while !std::fs::read_to_string(&output)?.contains("All texts are counted") {
+        for agent in &mut agents {
+            assert_eq!(agent.0.try_wait()?, None);
+        }
+        assert!(began.elapsed() < Duration::from_secs(300), "the texts get no results");
         thread::sleep(Duration::from_millis(20));
     }
-    assert_eq!(manager.0.wait()?.code(), Some(0));
     Ok(())
 }
 
 #[test]
-fn the_contract_net_takes_at_most_50_lines() {
+fn the_whole_system_takes_at_most_50_lines() {
     assert!(lines_of_code(include_str!("../src/main.rs")) <= 50);
 }

@@ -92,6 +92,7 @@ class Run(contextlib.ExitStack):
         self.case = case
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(dir=tools)))
         self.environment = os.environ | ({"LD_PRELOAD": str(tools / "slow_sync.so")} if case.has_slow_syncs else {})
+        self.processes: list[subprocess.Popen[bytes]] = []
         self.ports = free_ports(2)
         self.address, self.proxy = [f"127.0.0.1:{port}" for port in self.ports]
 
@@ -108,7 +109,14 @@ class Run(contextlib.ExitStack):
             )
         self.callback(process.communicate)
         self.callback(process.kill)
+        self.processes.append(process)
         return process
+
+    def start_redis(self, port: int, *options: object) -> None:
+        folder = self.folder / f"redis-{port}"
+        folder.mkdir()
+        durable = ("--appendonly", "yes", "--appendfsync", "always", "--save", "", "--logfile", "redis.log")
+        self.start("redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", folder, *durable, *options)
 
     def read(self, process: subprocess.Popen[bytes], *, asks: bool = False) -> tuple[int, float]:
         """The next line of a process: a number of jobs, and seconds."""
@@ -140,8 +148,7 @@ class Run(contextlib.ExitStack):
             self.await_server()
             return self.start(self.program, "beanstalkd-producer", *limits)
         if system.startswith("bullmq"):
-            durable = ("--appendonly", "yes", "--appendfsync", "always", "--save", "", "--logfile", "redis.log")
-            self.start("redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", self.folder, *durable)
+            self.start_redis(port)
             self.await_server()
             return self.start("node", HERE / "bullmq/bench.js", "producer", *limits)
         return self.start(self.program, "manager", self.folder / "manager", *limits)
@@ -301,13 +308,17 @@ def read_options() -> argparse.Namespace:
     return options
 
 
+def install_bullmq() -> None:
+    if not (HERE / "bullmq/node_modules").exists():
+        subprocess.run(["npm", "ci", "--no-audit", "--no-fund"], cwd=HERE / "bullmq", check=True, stdout=sys.stderr)
+
+
 def measure(options: argparse.Namespace) -> dict[str, Any]:
     for command, package in [("beanstalkd", "beanstalkd"), ("redis-server", "redis-server"), ("npm", "npm")]:
         if not shutil.which(command):
             raise Failure(f"{command} is missing: apt-get install {package}")
     program = build("workers")
-    if not (HERE / "bullmq/node_modules").exists():
-        subprocess.run(["npm", "ci", "--no-audit", "--no-fund"], cwd=HERE / "bullmq", check=True, stdout=sys.stderr)
+    install_bullmq()
     (HERE / "target").mkdir(exist_ok=True)
     # The system's temporary folder may be in memory, where a sync costs nothing.
     with tempfile.TemporaryDirectory(dir=HERE / "target") as name:

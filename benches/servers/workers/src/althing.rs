@@ -20,10 +20,25 @@ const GROUP: &str = "bench";
 /// The producers of all three systems have this many submissions under way.
 pub(crate) const PIPELINE: u64 = 100;
 
-pub(crate) fn manage(folder: &Path, run: Run, stream: Option<u64>) -> Result<()> {
-    let runtime = Builder::new_current_thread().build()?;
-    let start = Manager::<u64, u64>::start(Setup::new(GROUP, 0, folder), &run.address, Timing::default());
-    let manager = runtime.block_on(start)?;
+/// One address starts a single manager. Several managers wait here until the first one leads, which they prefer.
+async fn start(id: u8, folder: &Path, addresses: &str) -> Result<Manager<u64, u64>> {
+    let mut setup = Setup::new(GROUP, id, folder);
+    if !addresses.contains(',') {
+        return Ok(Manager::start(setup, addresses, Timing::default()).await?);
+    }
+
+    setup.priority = (id == 0).into();
+    let manager = Manager::join(setup, addresses.split(','), Timing::default()).await?;
+    while manager.leader().await? != Some(0) {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    manager.counts().await?;
+    Ok(manager)
+}
+
+pub(crate) fn manage(id: u8, folder: &Path, run: Run, stream: Option<u64>) -> Result<()> {
+    let runtime = Builder::new_current_thread().enable_time().build()?;
+    let manager = runtime.block_on(start(id, folder, &run.address))?;
     if stream.is_some() || run.paced {
         stdin().read_line(&mut String::new())?;
     }
@@ -92,7 +107,7 @@ pub(crate) fn contract(team: &Team) -> Result<()> {
     let tally = Tally::default();
     let mut threads = Vec::new();
     for worker in 0..team.workers {
-        let contractor = Contractor::join(GROUP, &team.run.address).capacity(team.capacity);
+        let contractor = Contractor::join_any(GROUP, team.run.address.split(',')).capacity(team.capacity);
         let workload = team.workload;
         let tally = tally.clone();
         threads.push(thread::spawn(move || serve(contractor, worker, workload, &tally)));

@@ -23,6 +23,9 @@ enum Command {
         /// Keep this many jobs in flight instead, starting at the first line of input
         #[arg(long)]
         stream: Option<u64>,
+        /// This manager's place among the addresses, which commas separate
+        #[arg(long, default_value_t = 0)]
+        id: u8,
     },
     /// Runs contractors, each on a thread of its own.
     Contractors(Team),
@@ -58,7 +61,7 @@ struct Team {
 
 fn main() -> Result<()> {
     match Command::parse() {
-        Command::Manager { folder, run, stream } => althing::manage(&folder, run, stream),
+        Command::Manager { folder, run, stream, id } => althing::manage(id, &folder, run, stream),
         Command::Contractors(team) => althing::contract(&team),
         Command::BeanstalkdProducer(run) => beanstalkd::produce(&run),
         Command::BeanstalkdWorkers(team) => beanstalkd::work(&team),

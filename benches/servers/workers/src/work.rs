@@ -22,6 +22,8 @@ pub(crate) enum Workload {
     Empty,
     /// Each job takes 10 ms
     Short,
+    /// The same, and the workers report the longest time in which they have finished no job
+    Interrupted,
     /// Each job takes 100 ms
     Long,
     /// Each task is the time of its submission, and the workers report the median time until they start one
@@ -43,7 +45,7 @@ impl Workload {
         let kind = ((mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 33) % KINDS;
         match self {
             Self::Empty | Self::OneSlow | Self::Paced => Duration::ZERO,
-            Self::Short => Duration::from_millis(10),
+            Self::Short | Self::Interrupted => Duration::from_millis(10),
             Self::Long => Duration::from_millis(100),
             Self::Skilled | Self::SkilledFlat if kind == u64::from(worker) % KINDS => SKILLED,
             Self::Skilled | Self::SkilledFlat => SLOW,
@@ -77,6 +79,7 @@ struct Counts {
     started: AtomicU64,
     finished: AtomicU64,
     latest_nanos: AtomicU64,
+    longest_gap_nanos: AtomicU64,
     latencies: Mutex<Vec<Duration>>,
 }
 
@@ -90,8 +93,14 @@ impl Tally {
     }
 
     pub(crate) fn finish(&self) {
-        self.0.latest_nanos.fetch_max(self.elapsed().as_nanos() as u64, Ordering::Relaxed);
+        self.end_gap();
         self.0.finished.fetch_add(1, Ordering::Release);
+    }
+
+    fn end_gap(&self) {
+        let now = self.elapsed().as_nanos() as u64;
+        let before = self.0.latest_nanos.fetch_max(now, Ordering::Relaxed);
+        self.0.longest_gap_nanos.fetch_max(now.saturating_sub(before), Ordering::Relaxed);
     }
 
     /// Reports the finished jobs at the end of the run, or the started ones if they only sleep.
@@ -112,6 +121,9 @@ impl Tally {
             let mut latencies = self.0.latencies.lock().map_err(|_| anyhow!("a worker has panicked"))?;
             latencies.sort_unstable();
             report(finished(), latencies.get(latencies.len() / 2).copied().unwrap_or_default());
+        } else if workload == Workload::Interrupted {
+            self.end_gap();
+            report(finished(), Duration::from_nanos(self.0.longest_gap_nanos.load(Ordering::Relaxed)));
         } else if workload == Workload::Sleep {
             report(self.0.started.load(Ordering::Relaxed), self.elapsed());
         } else {

@@ -23,7 +23,7 @@ const COMPILED: [&str; 13] = [
     "examples/bug-hunt/src/yrs.rs",
 ];
 
-const PAGES: [&str; 12] = [
+const PAGES: [&str; 13] = [
     "README.md",
     "docs/library/choosing.md",
     "docs/library/combine-machines.md",
@@ -31,6 +31,7 @@ const PAGES: [&str; 12] = [
     "docs/library/contract-net.md",
     "docs/library/election-on-tokio.md",
     "docs/library/jobs-on-tokio.md",
+    "docs/library/elected-managers.md",
     "docs/library/coordination.md",
     "docs/checking/check-your-own.md",
     "docs/checking/find-bugs.md",

@@ -51,7 +51,8 @@ pub struct Setup {
     /// On Linux, a process with neither this nor certificates accepts only peers that its own user or root runs.
     pub allow_remote: bool,
     /// Makes this voter or elected manager a preferred leader. The default is 0. The process with the highest priority takes
-    /// over once it has been in touch with the leader for 10 to 14 election timeouts. A priority never decides a vote, and is not stored.
+    /// over once it has kept up with the leader for 10 election timeouts, or 14 for a manager.
+    /// A priority never decides a vote, and is not stored.
     pub priority: u8,
     /// The initial members of a cluster of managers, if they are not all those in the list.
     #[cfg_attr(not(feature = "jobs"), expect(dead_code))]

@@ -25,7 +25,7 @@ const BACKLOG: [&str; 2] = ["b", "c"];
 /// The replicas' limit on writes. Only a large request exceeds it.
 pub(super) const WRITE_LIMIT: u64 = 1_000;
 
-/// One of the caller's calls, as it is requested in this epoch. Each call has a slot of its own, and a new ticket in each epoch.
+/// The request for one of the caller's calls in this epoch. Each call has a slot of its own, and a new ticket in each epoch.
 pub(super) fn call(call: u16, epoch: u64) -> Request {
     let input = match call {
         0 => ManagerInput::Submit(KEY.into(), "a1".into()),
@@ -72,7 +72,7 @@ pub(super) fn prologue(bounds: Bounds) -> Vec<(NodeId, Event<Node>)> {
     events
 }
 
-/// The caller's calls, as they are requested in each of these epochs.
+/// One request for each of the caller's calls in each of these epochs.
 fn calls(epochs: RangeInclusive<u64>) -> impl Iterator<Item = NodeInput> {
     epochs.flat_map(|epoch| (0..CALLS).map(move |number| ask(call(number, epoch))))
 }

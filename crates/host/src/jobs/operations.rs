@@ -1,4 +1,4 @@
-//! Connects elected managers to the flags and the commands of the feature `operator`.
+//! Gives elected managers the cluster flags and the operator's commands.
 
 use std::path::Path;
 

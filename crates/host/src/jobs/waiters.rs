@@ -11,7 +11,7 @@ use crate::lock;
 #[derive(Clone, Default)]
 pub(super) struct Waiters(Arc<Mutex<BTreeMap<Arc<str>, watch::Sender<()>>>>);
 
-/// One call that waits. The last one for a key removes the channel when it is dropped.
+/// A call that waits for a job. Dropping the last waiter of a key removes that key's channel.
 pub(super) struct Waiter<'a> {
     waiters: &'a Waiters,
     key: &'a str,

@@ -7,8 +7,8 @@
 //! 1. **A submission or removal takes effect at most once.** A caller that gets no answer repeats its request with the same
 //!    [`Ticket`], and the service stores each ticket together with its effect.
 //! 2. **A request counts only in its own [`Epoch`].** So a copy that was on its way to an earlier leader does no harm.
-//! 3. **A [restored](Disk::restored) queue gets a new id, after it has waited for one and a half leases.** By then, the work
-//!    under the old queue's awards has stopped, if all old replicas were stopped before the start.
+//! 3. **A [restored](Disk::restored) queue gets a new id, after it has waited for one and a half leases.** By then, the old
+//!    queue's contractors have stopped working, provided that you stopped all old replicas first.
 //!
 //! # What the host does
 //!
@@ -66,7 +66,7 @@ pub struct Config<R = Published> {
 pub enum Timer {
     /// A timer of the manager.
     Manager(jobs::Timer),
-    /// The work under the awards of the queue before a restore has stopped.
+    /// A restored queue has waited until all leases of the old queue have expired.
     Restored(Timing),
 }
 

@@ -22,7 +22,7 @@ const MAX_GUESTS: usize = 10_000;
 
 type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 
-/// [`Guests`], for an event loop whose packets have the type `P`.
+/// What an event loop needs from [`Guests`]. `P` is the loop's packet type, which hides the guests' message type.
 pub(crate) trait Lobby<P>: Send + Sync {
     /// The name of the cluster in a guest's greeting.
     fn name(&self) -> &str;
@@ -30,7 +30,7 @@ pub(crate) trait Lobby<P>: Send + Sync {
     /// Without a connection, the message is lost.
     fn send(&self, to: NodeId, packet: P);
 
-    /// Sets the addresses of the other hosts, which guests are told.
+    /// Sets the addresses of the other hosts. Each handshake passes them on to the guest.
     fn set_hosts(&self, hosts: BTreeMap<NodeId, String>);
 
     /// Runs a connection whose greeting was accepted. `disk` is the id of this node's folder.
@@ -53,7 +53,7 @@ impl<T: Send + 'static> Envelope<T> for T {
     }
 }
 
-/// Whether a host admits guests, and in whose name.
+/// A host's role, which decides whether it admits guests and which id their badges carry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Office {
     /// It is the only host, and its badges have the id of its folder.

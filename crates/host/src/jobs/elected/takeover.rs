@@ -48,3 +48,31 @@ impl Takeover {
         self.deadline.filter(|deadline| now < *deadline).map(|_| now + election_timeout(self.timing))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use althing::raft::{Config, Input, Membership, Timer};
+    use althing::{Event, Machine, NodeId, NodeSet, Outbox};
+
+    use super::*;
+
+    #[test]
+    fn elections_wait_until_the_new_leader_has_written_or_a_lease_has_passed() {
+        let timing = Timing::default();
+        let members = Membership::new(NodeSet::first(1), NodeSet::EMPTY).unwrap();
+        let config = Config::new(NodeId::outside(0), members);
+        let mut out = Outbox::new();
+        let mut raft = Raft::<u8>::restart(config, Default::default(), &mut out);
+        let mut takeover = Takeover::new(timing);
+        assert_eq!(takeover.postpone(Duration::ZERO), None);
+
+        raft.step(Event::Timer(Timer::Election), &mut out);
+        takeover.watch(&raft, Duration::ZERO);
+        assert_eq!(takeover.postpone(Duration::ZERO), Some(election_timeout(timing)));
+        assert_eq!(takeover.postpone(timing.lease()), None);
+
+        raft.step(Event::Input(Input::Propose([0].into_iter().collect())), &mut out);
+        takeover.watch(&raft, Duration::ZERO);
+        assert_eq!(takeover.postpone(Duration::ZERO), None);
+    }
+}

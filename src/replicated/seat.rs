@@ -215,8 +215,10 @@ impl<M: Replicable, R: Rules> Replicated<M, R> {
         let Some(seat) = &self.seat else { return Some(raft::Refusal::NotReady.into()) };
         let (limits, commit, last) = (self.config.limits, self.raft.commit(), self.raft.log().last().index);
         let waiting = last.beyond(commit).saturating_add(seat.count as u64);
+        // Adding up the bytes takes time for each waiting entry, so it is skipped if they have no limit.
+        let limits_bytes = limits.waiting_bytes != u64::MAX;
         let is_busy = waiting >= limits.waiting.max(1)
-            || self.raft.log().bytes(commit, last) >= limits.waiting_bytes.max(1);
+            || limits_bytes && self.raft.log().bytes(commit, last) >= limits.waiting_bytes.max(1);
         is_busy.then_some(Refusal::Busy)
     }
 }

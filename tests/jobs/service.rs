@@ -175,6 +175,25 @@ fn a_restored_queue_waits_for_old_leases_and_then_has_a_new_id() {
 }
 
 #[test]
+fn a_relayed_message_has_the_effects_of_the_message_even_while_a_restored_queue_waits() {
+    let mut old = Server::new();
+    old.change(submit("task"));
+    let from = NodeId::outside(200);
+    let message = Message::Session(session::Message::Join { number: 1, capacity: NonZeroU32::MIN });
+
+    for (disk, is_welcome) in [(old.disk.clone(), true), (old.disk.restored(), false)] {
+        let mut direct = Server::start(disk.clone(), 8, usize::MAX);
+        direct.step(Event::Message { from, message: message.clone() });
+        let mut relayed = Server::start(disk, 8, usize::MAX);
+        relayed.step(Event::Input((1, Request::Relay(from, message.clone()))));
+
+        assert_eq!(relayed.ops, direct.ops);
+        assert_eq!(relayed.service, direct.service);
+        assert_eq!(relayed.sent().next().is_some(), is_welcome);
+    }
+}
+
+#[test]
 fn keys_come_in_pages() {
     let mut server = Server::new();
     let keys: Vec<_> = (0..200).map(|number| format!("{number:01000}")).collect();

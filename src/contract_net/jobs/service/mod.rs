@@ -176,6 +176,10 @@ impl<R: Rules> JobService<R> {
                 self.run(Event::Input(input), out);
                 return None;
             }
+            Request::Relay(from, message) => {
+                self.step(Event::Message { from, message }, out);
+                return None;
+            }
         })
     }
 

@@ -3,7 +3,9 @@
 use alloc::vec::Vec;
 use core::num::NonZeroU32;
 
-use crate::contract_net::jobs::{JobCounts, JobManager, JobState, ManagerInput, ManagerOutput, Text};
+use crate::contract_net::jobs::{
+    JobCounts, JobManager, JobState, ManagerInput, ManagerOutput, Message, Text,
+};
 use crate::node::NodeId;
 
 /// An answer takes no more keys once it has this many bytes of them.
@@ -38,6 +40,9 @@ pub enum Request {
     Counts,
     /// Gives the manager an input that may be lost or repeated, such as [`ManagerInput::Enrol`]. It gets no answer.
     Notify(ManagerInput),
+    /// Gives the service a message of this contractor, and gets no answer. A replica handles the inputs that arrive together
+    /// in one step, so the writes of many such messages travel to a follower in one `Append`.
+    Relay(NodeId, Message),
 }
 
 /// Identifies a submission or removal, so that it takes effect at most once.

@@ -1,12 +1,13 @@
 //! Opens the reception for contractors while this replica leads, and wakes the calls that wait for a job.
 
+use std::iter;
 use std::sync::Arc;
 use std::time::Duration;
 
 use althing::contract_net::jobs::service::{self, Answer, JobService, Request, Write};
 use althing::contract_net::jobs::{ManagerInput, Message};
 use althing::raft::{self, Index};
-use althing::replicated::{self, Input, Output};
+use althing::replicated::{self, Input, Inputs, Output};
 use althing::{Event, NodeId};
 
 use super::takeover::Takeover;
@@ -19,6 +20,9 @@ use crate::node::{Packet, PacketOf};
 use crate::runner::{self, Observer, Timers};
 
 type Core = runner::Core<Replica, PacketOf<Replica>>;
+
+/// The number of the requests that get no answer. Any number would do.
+const UNANSWERED: u64 = 0;
 
 pub(super) struct ReplicaObserver {
     reception: Reception,
@@ -39,6 +43,16 @@ impl ReplicaObserver {
             takeover: Takeover::new(timing),
             announced: Index::default(),
             turn_end: Index::default(),
+        }
+    }
+
+    /// Gives the replica the bids and results of this turn in one step. A step for each would send an `Append` for each.
+    fn relay_waiting(&mut self, core: &mut Core) {
+        let waiting = iter::from_fn(|| self.reception.intake.next());
+        let requests: Inputs<_> =
+            waiting.map(|(from, message)| (UNANSWERED, Request::Relay(from, message))).collect();
+        if !requests.is_empty() {
+            core.step(Event::Input(Input::Machine(requests)));
         }
     }
 
@@ -71,8 +85,10 @@ impl Observer<Replica, PacketOf<Replica>> for ReplicaObserver {
 
     fn handle(&mut self, event: Event<Replica>, core: &mut Core) {
         // A guest's connection can carry nothing else.
-        if let Event::Message { from, message: replicated::Message::Machine(message) } = event {
-            self.reception.receive(from, message, core);
+        if let Event::Message { from, message: replicated::Message::Machine(message) } = event
+            && let Some(urgent) = self.reception.intake.queue(from, message)
+        {
+            core.receive(from, urgent);
         }
     }
 
@@ -83,13 +99,16 @@ impl Observer<Replica, PacketOf<Replica>> for ReplicaObserver {
     fn close_batch(&mut self, core: &mut Core, _: bool) {
         if core.machine.raft().commit() >= self.turn_end {
             self.reception.intake.end_turn();
-            self.reception.deliver_waiting(core);
+            self.relay_waiting(core);
             self.turn_end = core.machine.raft().log().last().index;
+        } else {
+            self.relay_waiting(core);
         }
     }
 
     fn has_backlog(&self) -> bool {
-        self.reception.intake.has_backlog() && self.announced >= self.turn_end
+        let intake = &self.reception.intake;
+        intake.has_backlog() && (intake.takes_results() || self.announced >= self.turn_end)
     }
 
     fn postpone(&mut self, timer: Timer, due: Duration, now: Duration) -> Option<Duration> {
@@ -136,7 +155,7 @@ impl Steps for Core {
     }
 
     fn input(&mut self, input: ManagerInput) {
-        self.step(Event::Input(Input::one((0, Request::Notify(input))))); // It gets no answer, so any number will do.
+        self.step(Event::Input(Input::one((UNANSWERED, Request::Notify(input)))));
     }
 }
 

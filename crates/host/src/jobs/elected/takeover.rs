@@ -75,4 +75,27 @@ mod tests {
         takeover.watch(&raft, Duration::ZERO);
         assert_eq!(takeover.postpone(Duration::ZERO), None);
     }
+
+    #[test]
+    fn the_wait_doubles_with_each_leader_in_a_row_that_has_not_begun() {
+        let timing = Timing::default();
+        let members = Membership::new(NodeSet::first(1), NodeSet::EMPTY).unwrap();
+        let config = Config::new(NodeId::outside(0), members);
+        let mut out = Outbox::new();
+        let mut raft = Raft::<u8>::restart(config, Default::default(), &mut out);
+        let mut takeover = Takeover::new(timing);
+
+        // Each restart elects a leader for the next term. Only the sixth leader begins.
+        for (leader, leases) in [1, 2, 4, 8, 16, 16, 1].into_iter().enumerate() {
+            raft = Raft::restart(config, raft.durable(), &mut out);
+            raft.step(Event::Timer(Timer::Election), &mut out);
+            takeover.watch(&raft, Duration::ZERO);
+            assert_eq!(takeover.deadline, Some(timing.lease() * leases));
+
+            if leader == 5 {
+                raft.step(Event::Input(Input::Propose([0].into_iter().collect())), &mut out);
+                takeover.watch(&raft, Duration::ZERO);
+            }
+        }
+    }
 }

@@ -21,6 +21,10 @@ pub(super) struct Streak {
 }
 
 impl Streak {
+    pub(super) fn is_long_enough(self) -> bool {
+        self.timeouts == WAIT
+    }
+
     pub(super) fn follow<R: Rules>(&mut self, event: &Event<Leadership<R>>, after: &Leadership<R>) {
         match *event {
             _ if !after.election().is_leader() => *self = Self::default(),
@@ -44,7 +48,7 @@ pub(super) fn steps_down_for_priority<R: Rules>(step: &Step<'_, Voter<R>>, bound
     };
     let is_due = term == before.term()
         && bounds.priority(from) > bounds.priority(step.node)
-        && before.streak.timeouts == WAIT;
+        && before.streak.is_long_enough();
     !before.has_won() || after.has_won() != is_due
 }
 

@@ -80,6 +80,11 @@ pub(super) fn add<R: Rules>(
             super::priority::steps_down_for_priority(step, bounds)
         });
     }
+    if bounds.priorities > 0 && bounds.resigns && bounds.begin == 2 && bounds.fast >= bounds.nodes {
+        cluster = cluster.sometimes("a winner has heard a volunteer for ten timeouts", |view| {
+            view.machines().any(|voter| voter.streak.is_long_enough())
+        });
+    }
     if !broken.shows_overlap() {
         cluster = cluster
             .each_node("OnlyCandidatesWin", |Cell { machine: it, .. }| it.is_campaigning || it.is_follower())

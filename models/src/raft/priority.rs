@@ -20,9 +20,19 @@ pub(super) fn properties<R: Rules>(
     cluster: Cluster<Server<R>, Chronicle>,
     bounds: Bounds,
 ) -> Cluster<Server<R>, Chronicle> {
-    cluster
+    let cluster = cluster
         .each_step("HandsOverUpwards", move |step| hands_over_upwards(step, bounds))
-        .each_step("PreferredWaits", move |step| preferred_waits(step, bounds))
+        .each_step("PreferredWaits", move |step| preferred_waits(step, bounds));
+
+    // The leader needs a reply in each timeout of its wait. A network that keeps its messages can always repeat one.
+    let can_wait = bounds.check_quorum && !bounds.in_flight && bounds.terms > 0;
+    let has_preferred_voter = bounds.priorities >= 2 && bounds.nodes > 1 && bounds.voters == 0;
+    if can_wait && has_preferred_voter && !bounds.transfers {
+        return cluster.sometimes("a leader begins a transfer to a preferred server", |view| {
+            view.machines().any(|server| target(server).is_some())
+        });
+    }
+    cluster
 }
 
 fn target<R: Rules>(leader: &Server<R>) -> Option<NodeId> {

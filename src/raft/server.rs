@@ -3,7 +3,11 @@
 //! This file contains the server's state, and passes each event to the right function. The functions that
 //! handle log entries are in `replication.rs`. Membership, snapshots, reads, transfers and priorities
 //! have their own files.
-#![doc = include_str!("hosting.md")]
+//!
+//! # Hosting a server
+//!
+//! The manual's page `docs/library/raft-log.md` has a small host, and says how yours must store the log, apply commands,
+//! answer reads, transfer snapshots and change members. [`Input`] lists the requests to a server, and [`Output`] its reports.
 
 use crate::machine::{Event, Machine};
 use crate::node::{NodeId, NodeMap};

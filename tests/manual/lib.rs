@@ -12,6 +12,10 @@ struct Readme;
 struct Election;
 
 #[cfg(doctest)]
+#[doc = include_str!("../../docs/library/raft-log.md")]
+struct RaftLog;
+
+#[cfg(doctest)]
 #[doc = include_str!("../../docs/library/contract-net.md")]
 struct ContractNet;
 

@@ -23,11 +23,12 @@ const COMPILED: [&str; 13] = [
     "examples/bug-hunt/src/yrs.rs",
 ];
 
-const PAGES: [&str; 13] = [
+const PAGES: [&str; 14] = [
     "README.md",
     "docs/library/choosing.md",
     "docs/library/combine-machines.md",
     "docs/library/election.md",
+    "docs/library/raft-log.md",
     "docs/library/contract-net.md",
     "docs/library/election-on-tokio.md",
     "docs/library/jobs-on-tokio.md",

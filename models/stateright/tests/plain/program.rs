@@ -20,9 +20,18 @@ fn the_screen_fits_a_terminal_and_is_the_one_in_the_readme() {
     let readme = include_str!("../../README.md").replace("\r\n", "\n");
     assert!(readme.contains(&screen), "this package's README must show this screen:\n{screen}");
 
-    let beginning = screen.lines().take(14).collect::<Vec<_>>().join("\n");
+    let beginning = screen.lines().take(10).collect::<Vec<_>>().join("\n");
     let front_page = include_str!("../../../../README.md").replace("\r\n", "\n");
     assert!(front_page.contains(&beginning), "the project's README must show these lines:\n{beginning}");
+}
+
+#[test]
+fn the_help_says_what_the_searches_leave_out() {
+    let help = stdout_of_success(&["--help"]);
+
+    assert!(help.contains("The exhaustive searches do not model:"), "{help}");
+    assert!(help.contains("`(forged)`"), "{help}");
+    assert!(help.lines().all(|line| line.len() <= 80), "{help}");
 }
 
 #[test]

@@ -23,7 +23,7 @@ Commands:
   check MODEL [SIZE...]  searches one model, for example `check election 5 1`
   explore MODEL [PORT]   opens a model in stateright's Explorer, by default at
                          http://127.0.0.1:3000; port 0 picks a free port
-  mutant MODEL           puts a bug into a model, and prints a run that shows it
+  mutant MODEL           puts a bug into a model, and prints a counterexample
 
 Models, their sizes for `check`, and the default sizes:
   election-defaults SERVERS TERMS   3 2   the default settings
@@ -34,10 +34,31 @@ The default sizes, `election 5 1` and `election-defaults 4 1` each finish within
 a minute on two cores. One more server, term, contractor or round can take many
 minutes, or more memory than you have. `cargo run` checks larger clusters.
 
-`explore` and `mutant` use smaller models, whose network forges no messages.
-
 Exit codes: 0 if everything holds and every mutant is caught, 1 if not, and 2
 for wrong usage or another error.";
+
+/// Follows the usage in `--help`. The screen names only the main omissions.
+const SCOPE: &str = "\
+The exhaustive searches do not model:
+  the election       clocks, the replicated log and leadership transfer
+  the contract net   clocks, lease renewal, cancellation, dependencies, shared
+                     resources, batch auctions, forgetting ended tasks, work
+                     that resumes after a crash, contractors that decline or
+                     leave, rounds without an award, the timer `Pause`, and
+                     timers that fire after they were stopped
+
+In the contract net's search, work can finish or fail, and leases can expire.
+The random runs through the manager's queue add dependencies, shared resources,
+cancellation, forgetting, and contractors that decline, leave or join.
+
+To keep a search small, messages that cannot affect safety may arrive although
+nobody sent them. A counterexample marks those as `(forged)`. They are:
+  the election       pre-votes and their replies, refused votes, and replies to
+                     heartbeats
+  the contract net   announcements, bids, refusals and rejections
+
+`explore` and `mutant` use smaller models, which deliver only sent messages.
+models/stateright/README.md has the invariants and the exact limits.";
 
 const DEFAULT_PORT: &str = "3000";
 const MAX_SIZE: u8 = 9;
@@ -80,7 +101,7 @@ fn run(arguments: &[&str], out: &mut impl Write) -> io::Result<Verdict> {
         ["explore", model] => explore(out, parse_model(model)?, DEFAULT_PORT),
         ["explore", model, port] => explore(out, parse_model(model)?, port),
         ["--help" | "-h" | "help"] => {
-            writeln!(out, "{USAGE}")?;
+            writeln!(out, "{USAGE}\n\n{SCOPE}")?;
             Ok(Verdict::Passed)
         }
         [command @ ("check" | "mutant" | "explore")] => {

@@ -49,15 +49,15 @@ pub(crate) fn show_mutant(out: &mut impl Write, example: &Example) -> io::Result
 
 /// Runs the searches of one guarantee under a heading, and returns their failures.
 fn check_guarantee(out: &mut impl Write, searches: &[Search]) -> io::Result<Vec<String>> {
-    let Search { heading, scope, .. } = searches[0];
+    let Search { heading, not_modelled, .. } = searches[0];
     writeln!(out, "{heading}")?;
 
     let mut failures = Vec::new();
     for search in searches {
         failures.extend(run_search(out, search)?);
     }
-    for line in scope {
-        writeln!(out, "  {line}")?;
+    if let Some(omissions) = not_modelled {
+        writeln!(out, "  Not modelled: {omissions}.")?;
     }
 
     // One bug often fails both searches of the election.
@@ -155,7 +155,7 @@ mod tests {
             heading: "Safety",
             guarantee: "safety",
             cluster: String::new(),
-            scope: &[],
+            not_modelled: None,
             bug: "a bug",
             run: Box::new(run),
             run_mutant: Box::new(run_mutant),

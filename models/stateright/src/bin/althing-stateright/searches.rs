@@ -18,7 +18,7 @@ use crate::words::{describe_market, describe_servers};
 /// The footer, which states the fault model of all searches.
 pub(crate) const FAULTS: &str = "\
 Each search has any number of crashes, and lost, reordered or repeated messages.
-A forged message can arrive although nobody sent it. `--help` lists more sizes.";
+`--help` says what else the searches leave out, and how to run larger ones.";
 
 /// The number of random runs through the queue. They take a few seconds.
 const QUEUE_RUNS: u32 = 360;
@@ -31,8 +31,8 @@ pub(crate) struct Search {
     pub(crate) guarantee: &'static str,
     /// The size and the settings of the cluster.
     pub(crate) cluster: String,
-    /// Lines that say what is forged and what is left out. They are the same for all searches of one guarantee.
-    pub(crate) scope: &'static [&'static str],
+    /// The main omissions, which all searches of one guarantee share. `--help` lists the others.
+    pub(crate) not_modelled: Option<&'static str>,
     /// The mutant's bug.
     pub(crate) bug: &'static str,
     /// Returns the number of states, or of random runs.
@@ -84,7 +84,7 @@ fn election(model: Model, count: u8, terms: u8) -> Result<Search, &'static str> 
         heading: "One leader per term",
         guarantee: ONE_LEADER_PER_TERM,
         cluster: describe_servers(&servers),
-        scope: &["Forged: pre-votes, refused votes, heartbeat replies. Left out: clocks, logs."],
+        not_modelled: Some("clocks, the replicated log and leadership transfer"),
         bug,
         run: Box::new(move || search(ForgingServers::system(servers))),
         run_mutant: Box::new(move || search(ForgingServers::system(mutated))),
@@ -103,10 +103,7 @@ fn contract_net(contractors: u8, rounds: u8) -> Result<Search, &'static str> {
         heading: "No double assignment, no work without a lease, no double payment",
         guarantee: NO_DOUBLE_ASSIGNMENT,
         cluster: describe_market(contractors, rounds.into()),
-        scope: &[
-            "Work finishes or fails, and leases expire. Forged: the messages about bidding.",
-            "Left out: clocks, renewals, pauses, resuming, leaving, cancelling, forgetting.",
-        ],
+        not_modelled: Some("clocks, lease renewal and cancellation"),
         bug: "a manager that awards a task twice",
         run: Box::new(move || search(ForgingMarket::system(contractors, rounds, PublishedContractNet))),
         run_mutant: Box::new(move || search(ForgingMarket::system(contractors, rounds, mutant))),
@@ -118,11 +115,11 @@ fn queue() -> Search {
 
     Search {
         method: Method::Random,
-        heading: "No task waits beside a contractor that would take it, unless a timer runs",
+        heading: "No task waits while a contractor would take it, except for a timeout or backoff",
         guarantee: NO_IDLE_WAIT,
-        cluster: "backlogs, dependencies, passes and absent members".to_owned(),
-        scope: &[],
-        bug: "a pass that lasts for ever",
+        cluster: "2 or 3 contractors and backlogs of up to 8 tasks".to_owned(),
+        not_modelled: None,
+        bug: "a declined task that is never reoffered",
         run: Box::new(move || sample(&clusters::queue(PublishedContractNet), 0..QUEUE_RUNS).map(|()| runs)),
         run_mutant: Box::new(move || {
             sample(&clusters::queue(ManagerBug::NoRecall), 0..QUEUE_RUNS).map(|()| runs)

@@ -106,13 +106,13 @@ pub(crate) const SHARED: &[(&str, &str)] = &[
     ),
     (
         "WaitingIsFree",
-        "A round ends without an award only if a capable member has passed or bid above the price limit, and \
-         each other one has done so too, or is silent while the limit can still rise.",
+        "A round ends without an award only if a capable member has declined or bid above the price limit, \
+         and each other one has done so too, or is silent while the limit can still rise.",
     ),
     (
         "OldestFirst",
-        "No award takes a resource or the team's last free slot that an older, announced task needs, until any \
-         contractor passes on that task, falls silent or leaves, or an even older task is awarded.",
+        "No award takes a resource or the team's last free slot that an older, announced task needs, until \
+         any contractor declines that task, falls silent or leaves, or an even older task is awarded.",
     ),
     (
         "ExpiredGoesFirst",

@@ -72,7 +72,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "SilenceRuns",
         "A voter runs one timer from its start or its latest lease grant, until that timer expires or a \
-         hand-over shows that the old leader has stopped.",
+         leadership transfer shows that the old leader has stopped.",
     ),
     (
         "FollowersReport",

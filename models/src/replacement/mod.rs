@@ -101,7 +101,7 @@ pub(crate) fn model() -> Model {
     ];
     crate::omissions::new_model(
         "voter-replacement",
-        "an election in which lost folders are replaced, and return",
+        "an election in which lost data directories are replaced, and return",
         |bounds| space(bounds, Published, Tamper::default()),
     )
     .profiles(&quick, &full)

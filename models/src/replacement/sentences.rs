@@ -4,7 +4,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
     (
         "OneWinner",
         "At most one process wins the election of a term, even if a replaced voter keeps running with its \
-         old data folder.",
+         old data directory.",
     ),
     (
         "NoOverlap",
@@ -13,18 +13,19 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "OldFolderRefused",
-        "Once a voter's replacement takes part in elections, the process with the old data folder can no \
+        "Once a voter's replacement takes part in elections, the process with the old data directory can no \
          longer exchange messages with any peer that takes part.",
     ),
     (
         "VerdictsHold",
-        "A handshake admits a peer only with the data folder on record for it, and stops a process whose \
-         peer knows a rival folder that is not older; a new folder begins by waiting for all other voters.",
+        "A handshake admits a peer only with the data directory on record for it, and stops a process whose \
+         peer knows a rival directory that is not older; a process with a new directory begins by waiting \
+         for all other voters.",
     ),
     (
         "OutsidersAreHarmless",
-        "No handshake stops a voter or changes its record of data folders if it comes from an unverified \
-         address, from another cluster, or from a non-voter.",
+        "No handshake stops a voter or changes its record of data directories if it comes from an \
+         unverified address, from another cluster, or from a non-voter.",
     ),
     (
         "RecoveryAnswered",
@@ -38,12 +39,12 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "RestartKeepsAll",
-        "A restart keeps the settings, the term, the vote and the record of each voter's data folder, and \
-         repeats a recovery only if that was incomplete.",
+        "A restart keeps the settings, the term, the vote and the record of each voter's data directory, \
+         and repeats a recovery only if that was incomplete.",
     ),
     (
         "ReplacementLeads",
         "Once faults end, a voter's replacement eventually recovers and gets a leader lease, although the \
-         process with the old data folder still runs.",
+         process with the old data directory still runs.",
     ),
 ];

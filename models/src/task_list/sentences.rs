@@ -27,7 +27,7 @@ pub(super) const OWN: &[(&str, &str)] = &[
         "A task is awarded only while it has attempts left, and fails only when it has none; a failure or an \
          expiry uses one up, and a decline or a hang-up does not.",
     ),
-    ("TouchesApart", "No two tasks in progress have declared that they touch the same resource."),
+    ("TouchesApart", "No two tasks in progress have declared that they lock the same resource."),
     (
         "NobodyWaitsInVain",
         "No agent waits for work while there is an open task that it could be given, unless the server is \

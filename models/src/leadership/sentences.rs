@@ -86,8 +86,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "LeaderHandsOver",
-        "A leader that resigns or loses its majority tells all peers, names the first volunteer since a \
-         heartbeat as its successor, and passes on its application's word that the work has stopped.",
+        "A leader that resigns or loses its majority tells all peers, and passes on its application's word \
+         that the work has stopped. Among equal priorities, its successor is the first volunteer since a heartbeat.",
     ),
     (
         "SuccessorStands",

@@ -20,12 +20,12 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const EXAMPLES: &str = r#"Examples:
   althing-market post --title "Write the tests" --needs python --touches tests/
   echo '{"title": "Review the tests", "input": {"pages": [1, 2]}, "after": [1]}' | althing-market post --wait | jq .result
-  althing-market post plan.md
+  althing-market post plan.md --order sections
 
 In Markdown, the tasks are headings such as `## Task 1: Title`, or else the open checkboxes, or else the list items.
 The first line is the title, and the text below it is the input. Sections such as `Notes` and `Out of scope` are skipped,
-with a message. If a list may be either tasks or notes, nothing is posted. If the tasks are numbered, or the text says
-`depends on` or `blocked by`, each task waits for the one before it.
+with a message. If a list may be either tasks or notes, nothing is posted. A flat checklist without any sign of an order
+runs in parallel. A plan with sections, numbers or words such as `depends on` needs --order.
 In JSON, each task is an object with these fields, of which only `title` is needed:
   title, input (any JSON), needs, after (numbers or keys of other tasks), touches, priority, kind, price_limit, attempts,
   time_limit (seconds), key (a name of your choice: posting the same key again changes nothing)
@@ -38,6 +38,9 @@ pub(crate) struct Post {
     /// Read tasks from this file: Markdown, or JSON objects, one after another or in an array [default: standard input]
     #[arg(conflicts_with = "title", value_name = "FILE")]
     file: Option<String>,
+    /// Which tasks of a Markdown plan wait for which. Only a flat checklist without any sign of an order can do without it
+    #[arg(long, value_enum, conflicts_with = "title")]
+    order: Option<plan::Order>,
     /// Wait until the tasks have ended, and print them with their results. The exit code is 1 if one has no result
     #[arg(long)]
     wait: bool,
@@ -98,7 +101,7 @@ impl Post {
         if self.file.is_none() && io::stdin().is_terminal() {
             bail!("there is no task: say at least --title, or name a file. `--help` has examples");
         }
-        let plan = plan::parse(&plan::read_text(self.file.as_deref().unwrap_or("-"))?)?;
+        let plan = plan::parse(&plan::read_text(self.file.as_deref().unwrap_or("-"))?, self.order)?;
         plan.notes.iter().for_each(|note| warn(note));
         ensure!(
             !plan.tasks.is_empty(),

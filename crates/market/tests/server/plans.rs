@@ -9,9 +9,13 @@ use crate::common::{Server, assert_refused};
 use crate::setbacks::output;
 
 fn post_file(server: &Server, bytes: &[u8]) -> (Option<i32>, String) {
+    post_with(server, bytes, &[])
+}
+
+fn post_with(server: &Server, bytes: &[u8], flags: &[&str]) -> (Option<i32>, String) {
     let file = server.folder.path().join("plan.json");
     fs::write(&file, bytes).expect("there is room");
-    let output = server.run(&["post", file.to_str().expect("it is text")]);
+    let output = server.run(&[&["post", file.to_str().expect("it is text")], flags].concat());
     (output.status.code(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into())
 }
 
@@ -70,7 +74,7 @@ fn files_may_be_saved_on_windows_and_mistakes_have_a_line() {
 fn a_markdown_list_is_posted_and_the_rest_is_reported() {
     let server = Server::start(&[]);
     let plan = b"# Plan\n\n1. [x] Design\n2. **Build**\n   - in Rust\n3. Test\n";
-    let (code, text) = post_file(&server, plan);
+    let (code, text) = post_with(&server, plan, &["--order", "sequential"]);
     assert!(code == Some(0) && text.starts_with("1\n2\n"), "{text}");
     for words in ["line 1 (not part of a task): `# Plan`", "line 3 (checked off)", "waits for the one before"]
     {
@@ -80,13 +84,30 @@ fn a_markdown_list_is_posted_and_the_rest_is_reported() {
     assert_eq!([&work["title"], &work["input"]], ["Build", "- in Rust"]);
 
     // A second copy is a plan of its own.
-    assert!(post_file(&server, plan).1.starts_with("3\n4\n"));
+    assert!(post_with(&server, plan, &["--order", "sequential"]).1.starts_with("3\n4\n"));
     let after = [1, 2, 3, 4].map(|task| server.get(&format!("/v1/tasks/{task}")).1["after"].take());
     assert_eq!(json!(after), json!([[], [1], [], [3]]));
     assert_eq!(server.get("/v1/tasks/2").1["state"], "waiting");
 
     let (code, text) = post_file(&server, b"Only prose.");
     assert!(code == Some(2) && text.contains("there is no task"), "{text}");
+}
+
+#[test]
+fn a_plan_with_sections_is_posted_only_with_an_order() {
+    let server = Server::start(&[]);
+    let plan = b"## Shop\n- [ ] Buy flour\n- [ ] Buy eggs\n## Kitchen\n- [ ] Bake\n";
+    let (code, text) = post_file(&server, plan);
+    assert_eq!(code, Some(2));
+    assert!(text.contains("line 4: `## Kitchen` begins another section"), "{text}");
+    assert_eq!(server.get("/v1/tasks").1["last"], 0);
+
+    for order in ["sections", "none"] {
+        assert_eq!(post_with(&server, plan, &["--order", order]).0, Some(0));
+    }
+    let after: Vec<_> =
+        (1..=6).map(|task| server.get(&format!("/v1/tasks/{task}")).1["after"].take()).collect();
+    assert_eq!(json!(after), json!([[], [], [1, 2], [], [], []]));
 }
 
 #[test]

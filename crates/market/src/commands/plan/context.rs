@@ -2,14 +2,14 @@
 
 use std::ops::Range;
 
-use althing_table::text::is_among;
+use althing_table::text::{is_among, normalised};
 
 use super::lists::{begins_with_path, is_label};
 use super::markdown::{Fate, OUTSIDE, Piece};
 use super::marks;
-use super::outline::Block;
+use super::outline::{BULLETS, Block};
 
-const PARENT: &str = "its steps are the tasks, and have it in their input";
+pub(super) const PARENT: &str = "its steps are the tasks, and have it in their input";
 
 /// Marks a parent such as `1.` as skipped if its steps, such as `1.1`, are tasks. Returns, for each piece, the lines to put
 /// before its input.
@@ -44,7 +44,7 @@ pub(super) fn assign(
         let above = open.iter().map(|(line, _)| *line).chain(label);
         let files = above.filter(|line| *line != range.start && names_file(lines[*line]));
         let mut context: Vec<_> = files.map(|line| line..line + 1).collect();
-        if matches!(pieces[index].fate, Fate::Task { .. }) {
+        if matches!(pieces[index].fate, Fate::Task(_)) {
             for (_, parent) in &parents {
                 pieces[*parent].fate = Fate::Skipped(PARENT.into());
                 context.retain(|file| file.start != pieces[*parent].lines.start);
@@ -63,13 +63,16 @@ pub(super) fn assign(
 pub(super) fn plain(line: &str) -> String {
     let text = line.trim().trim_start_matches('#');
     marks::title(
-        text.strip_prefix(['-', '*', '+']).filter(|rest| rest.starts_with(' ')).unwrap_or(text).trim(),
+        text.strip_prefix(BULLETS)
+            .filter(|rest| rest.starts_with(char::is_whitespace))
+            .unwrap_or(text)
+            .trim(),
     )
 }
 
 /// The number in a title such as `1. Tax`, `1.2 Show it` or `Task 1.2: Show it`.
-fn number(line: &str) -> Option<String> {
-    let title = plain(line);
+pub(super) fn number(line: &str) -> Option<String> {
+    let title = plain(&normalised(line));
     // Some tools mark an optional step with `[ ]*`.
     let title = title.trim_start_matches(['*', ' ']);
     let title = ["Task ", "Step ", "T"].iter().find_map(|label| title.strip_prefix(label)).unwrap_or(title);

@@ -3,7 +3,7 @@
 use althing_table::text::{is_among, quoted, words};
 use anyhow::{Result, bail};
 
-use super::markdown::{Fate, OUTSIDE, Piece};
+use super::markdown::{CHECKED, Fate, NO_TASK, OUTSIDE, Piece};
 use super::marks::{self, Checkbox};
 use super::outline::{self, Block, Start};
 use super::sections::{self, Purpose, Section};
@@ -49,7 +49,7 @@ pub(super) fn pieces<'a>(lines: &[&str], blocks: &'a [Block<'a>]) -> Result<Opti
         let heading = block.heading().filter(|_| is_task(index) && !(has_several && Some(index) == title));
         let Some(heading) = heading else {
             check_outside(block, sections[index])?;
-            let why = if sections[index].is_top { OUTSIDE } else { "its heading names no task" };
+            let why = if sections[index].is_top { OUTSIDE } else { NO_TASK };
             pieces.push(Piece { lines: block.lines.clone(), fate: Fate::Skipped(why.into()) });
             index += 1;
             continue;
@@ -71,9 +71,9 @@ pub(super) fn pieces<'a>(lines: &[&str], blocks: &'a [Block<'a>]) -> Result<Opti
             || marks::ends_as_done(&heading.text)
             || is_checked && !is_open
         {
-            Fate::Skipped("checked off".into())
+            Fate::Skipped(CHECKED.into())
         } else {
-            Fate::Task { text: &heading.text, is_numbered: !is_open }
+            Fate::Task(&heading.text)
         };
         // A rule between two sections belongs to neither.
         let is_rule = |line: &usize| lines[*line].trim().chars().all(|char| "-=*_".contains(char));

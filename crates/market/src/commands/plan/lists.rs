@@ -6,7 +6,7 @@ use althing_table::text::{is_among, quoted, words};
 use anyhow::{Result, bail};
 
 use super::headings;
-use super::markdown::{Fate, OUTSIDE, Piece};
+use super::markdown::{CHECKED, Fate, OUTSIDE, Piece};
 use super::marks::{self, Checkbox};
 use super::outline::{self, Block, Item, indent};
 use super::sections::{self, Purpose, Section};
@@ -180,9 +180,8 @@ impl<'a> List<'a> {
         let Item { text, is_numbered, .. } = entry.item;
         let purpose = self.section.purpose;
         if marks::is_done(text) {
-            let why =
-                if entry.has_open_parts { "checked off, although it has open boxes" } else { "checked off" };
-            return Ok(Fate::Skipped(why.into()));
+            let remark = if entry.has_open_parts { ", although it has open boxes" } else { "" };
+            return Ok(Fate::Skipped(format!("{CHECKED}{remark}")));
         }
         if purpose == Purpose::Excluded
             || purpose == Purpose::Notes && entry.checkbox.is_none() && !entry.has_open_parts
@@ -190,11 +189,11 @@ impl<'a> List<'a> {
             return Ok(Fate::under(self.section));
         }
         if entry.checkbox.is_some() || !plan_has_open_boxes {
-            return Ok(Fate::Task { text, is_numbered });
+            return Ok(Fate::Task(text));
         }
         let is_among_boxes = self.entries.iter().any(|it| it.checkbox.is_some());
         if is_among_boxes && !entry.is_apart && !is_field(text) {
-            return Ok(Fate::Task { text, is_numbered });
+            return Ok(Fate::Task(text));
         }
         let is_work = purpose == Purpose::Tasks || purpose == Purpose::Group && is_numbered;
         if is_among_boxes || entry.has_open_parts || is_work && !is_field(text) {

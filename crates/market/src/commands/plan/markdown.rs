@@ -2,22 +2,21 @@
 
 use std::ops::Range;
 
-use althing_table::text::{normalised, quoted};
+use althing_table::text::quoted;
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
 use super::marks::{self, Checkbox};
+use super::order::{self, Order};
+use super::positions::Positions;
 use super::sections::Section;
 use super::{Plan, context, headings, lists, outline, place};
-use crate::json::TaskRef;
 use crate::service::check_task;
 use crate::wire::{Changes, NewTask};
 
 pub(super) const OUTSIDE: &str = "not part of a task";
-/// Words with which a plan says that one task waits for another.
-const ORDERING_WORDS: [&str; 4] = ["depends on", "blocked by", "after:", "(after "];
-const IN_ORDER: &str = "each task waits for the one before it, because the plan numbers its tasks or names a dependency. \
-                        To change what a task waits for, use `althing-market edit`";
+pub(super) const NO_TASK: &str = "its heading names no task";
+pub(super) const CHECKED: &str = "checked off";
 
 /// Lines that are posted or left out together.
 pub(super) struct Piece<'a> {
@@ -27,8 +26,8 @@ pub(super) struct Piece<'a> {
 
 #[derive(PartialEq, Eq)]
 pub(super) enum Fate<'a> {
-    /// `text` is the first line, without its bullet or the marks of a heading.
-    Task { text: &'a str, is_numbered: bool },
+    /// Has the first line, without its bullet or the marks of a heading.
+    Task(&'a str),
     /// Left out for this reason.
     Skipped(String),
 }
@@ -39,20 +38,23 @@ impl Fate<'_> {
     }
 }
 
-pub(super) fn parse(text: &str) -> Result<Plan> {
+pub(super) fn parse(text: &str, order: Option<Order>) -> Result<Plan> {
     let text = text.replace("\r\n", "\n");
     let lines: Vec<_> = text.split(['\n', '\r']).collect();
     let blocks = outline::blocks(&lines);
-    let mut pieces = match headings::pieces(&lines, &blocks)? {
+    let headings = headings::pieces(&lines, &blocks)?;
+    let are_headings = headings.is_some();
+    let mut pieces = match headings {
         Some(pieces) => pieces,
         None => lists::pieces(&lines, &blocks)?,
     };
     pieces.retain(|piece| !piece.lines.is_empty());
     let contexts = context::assign(&lines, &blocks, &mut pieces);
+    let positions = Positions::new(&lines, &pieces, are_headings);
     // A heading that goes into an input is not reported as skipped.
     let mut unused = lines.clone();
     for (piece, context) in pieces.iter().zip(&contexts) {
-        let is_task = matches!(piece.fate, Fate::Task { .. });
+        let is_task = matches!(piece.fate, Fate::Task(_));
         context.iter().filter(|_| is_task).for_each(|range| unused[range.start] = "");
     }
     let mut pieces: Vec<_> = pieces.into_iter().zip(contexts).collect();
@@ -65,37 +67,19 @@ pub(super) fn parse(text: &str) -> Result<Plan> {
         joins
     });
     let mut plan = Plan::default();
-    let lowercase = normalised(&text).to_lowercase();
-    let mut implies_order = ORDERING_WORDS.iter().any(|words| lowercase.contains(words));
     for (Piece { lines: Range { start, end }, fate }, context) in pieces {
         match fate {
-            Fate::Task { text, is_numbered } => {
+            Fate::Task(text) => {
                 let context: Vec<_> = context.into_iter().map(|range| &lines[range]).collect();
                 let task = task(text, &context, &lines[start + 1..end]);
                 plan.tasks.push(task.with_context(|| place(plan.tasks.len(), &marks::title(text), start))?);
-                implies_order |= is_numbered;
             }
             Fate::Skipped(why) if why == OUTSIDE => plan.notes.extend(skipped(&unused, start..end, &why)),
             Fate::Skipped(why) => plan.notes.extend(skipped(&lines, start..end, &why)),
         }
     }
-    if implies_order && plan.tasks.len() > 1 {
-        chain(&mut plan.tasks);
-        plan.notes.push(IN_ORDER.into());
-    }
+    plan.notes.extend(order::apply(order, &mut plan.tasks, &positions)?);
     Ok(plan)
-}
-
-/// Lets each task wait for the one before it. Tasks have no numbers until they are posted, so this takes keys. They are
-/// random, or the server would take the tasks of another plan for these.
-fn chain(tasks: &mut [NewTask]) {
-    let plan = fastrand::u64(..1 << 48);
-    let mut previous = None;
-    for (task, number) in tasks.iter_mut().zip(1..) {
-        task.key = Some(format!("plan-{plan:012x}-{number}").into());
-        task.after.extend(previous.map(TaskRef::Key));
-        previous = task.key.clone();
-    }
 }
 
 /// Each part of the `context` is a title with the lines below it.

@@ -1,15 +1,20 @@
 //! Reads a file of tasks, and cuts it into requests.
 
 mod context;
+mod dependencies;
 mod headings;
 pub(super) mod json;
 mod lists;
 mod markdown;
 mod marks;
+mod order;
 mod outline;
+mod positions;
 mod sections;
+mod signs;
 #[cfg(test)]
 mod tests;
+mod tokens;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,11 +24,12 @@ use althing::contract_net::plan::{PlanError, in_order};
 use althing::contract_net::{Money, TaskId, Terms};
 use althing_table::json::is_json;
 use althing_table::text::{decode, quoted};
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 
 use crate::http::BODY;
 use crate::json::TaskRef;
 use crate::wire::NewTask;
+pub(super) use order::Order;
 
 /// What a file says.
 #[derive(Default)]
@@ -53,11 +59,15 @@ pub(super) fn read_text(file: &str) -> Result<String> {
 }
 
 /// Reads JSON or Markdown. The content decides which, because standard input has no name.
-pub(super) fn parse(text: &str) -> Result<Plan> {
+pub(super) fn parse(text: &str, order: Option<Order>) -> Result<Plan> {
     if is_json(text.trim_start().as_bytes()) {
+        ensure!(
+            order.is_none(),
+            "`--order` is for plans in Markdown. In JSON, each task names its dependencies in `after`"
+        );
         Ok(Plan { tasks: json::parse(text)?, notes: Vec::new() })
     } else {
-        markdown::parse(text)
+        markdown::parse(text, order)
     }
 }
 

@@ -8,7 +8,7 @@ use super::headings::{self, Unit};
 use super::marks::{self, Checkbox};
 
 /// Word processors and chat windows turn Markdown's bullets into the later ones.
-const BULLETS: [char; 9] = ['-', '*', '+', '•', '◦', '▪', '●', '–', '—'];
+pub(super) const BULLETS: [char; 9] = ['-', '*', '+', '•', '◦', '▪', '●', '–', '—'];
 /// CommonMark's limit for the number of an item.
 const MAX_DIGITS: usize = 9;
 const TAB_WIDTH: usize = 4;

@@ -1,8 +1,16 @@
 mod documents;
+mod order;
 
+use anyhow::Result;
 use serde_json::json;
 
-use super::parse;
+use super::{Order, Plan};
+
+/// Reads a plan whose order does not matter.
+fn parse(text: &str) -> Result<Plan> {
+    let is_json = althing_table::json::is_json(text.trim_start().as_bytes());
+    super::parse(text, (!is_json).then_some(Order::None))
+}
 
 /// Each task as `title|input`.
 fn tasks(text: &str) -> Vec<String> {
@@ -29,25 +37,6 @@ fn every_style_of_list_gives_the_same_tasks() {
         "---\ntags:\n- plan\n---\n<!--\n- old\n-->\n- a\n  x\n- b",
     ] {
         assert_eq!(tasks(text), ["a|x", "b|"], "{text}");
-    }
-}
-
-#[test]
-fn tasks_wait_for_each_other_exactly_if_the_plan_states_an_order() {
-    for (text, is_ordered) in [
-        ("1. a\n2. b\n3. c", true),
-        ("## Task 1: a\n## Task 2: b\n## Task 3: done ✅\n## Task 4: c", true),
-        ("## One\n- [ ] a\n- [ ] b (depends on a)\n## Two\n- [ ] c", true),
-        ("- a\n- b\n  Blocked by a\n- c", true),
-        ("- a\n- b depends\u{a0}on a\n- c", true),
-        ("- a\n- b\n- c", false),
-        ("## [ ] a\n## [ ] b\n## [ ] c", false),
-    ] {
-        let tasks = parse(text).expect("it is a plan").tasks;
-        let after: Vec<_> = tasks.iter().map(|task| &task.after).collect();
-        let expected =
-            if is_ordered { json!([[], [tasks[0].key], [tasks[1].key]]) } else { json!([[], [], []]) };
-        assert_eq!(json!(after), expected, "{text}");
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use althing::contract_net::ids::TaskId;
+use althing::contract_net::ledger::{Phase, UnallocatedReason};
 use althing::task_market::server::{Details, Outcome, Pause, Status};
 use althing::task_market::{Text, View};
 use althing_table::text::shortened;
@@ -35,6 +36,10 @@ pub(crate) struct Task {
     pub(super) dropped_attempts: u32,
     /// How many attempts it had used up at its latest retry.
     pub(super) used_before_retry: u32,
+    /// How many attempts a retry gives it, unless an edit has changed that since.
+    pub(super) attempts_per_retry: u32,
+    /// How many of the dropped attempts have failed or expired.
+    pub(super) dropped_failures: u32,
     /// When its current delay ends.
     pub(super) delayed_until: Option<u64>,
 }
@@ -87,6 +92,9 @@ impl Task {
             let (agent, started) = (view.agent.clone().unwrap_or_default(), details.started);
             attempts.push(Attempt { agent, started, ended: started, ..Attempt::default() });
         }
+        let has_used_all = matches!(view.phase, Phase::Unallocated(UnallocatedReason::Released(_)));
+        let failures = view.attempts.saturating_sub(u32::from(!has_used_all));
+        let recorded_failures = attempts.iter().filter(|attempt| attempt.is_failure()).count() as u32;
         let pause = details.pause.as_ref().filter(|pause| pause.is_for_all());
         Self {
             number: view.task.get(),
@@ -103,6 +111,8 @@ impl Task {
             attempts,
             dropped_attempts: details.dropped_attempts,
             used_before_retry: details.used_before_retry,
+            attempts_per_retry: view.terms.rounds.get().saturating_sub(details.used_before_retry),
+            dropped_failures: failures.saturating_sub(recorded_failures),
             delayed_until: pause.and_then(Pause::delay).map(|delay| delay.until),
         }
     }
@@ -130,6 +140,11 @@ impl Attempt {
     /// Its own time, without the wait for other merges.
     pub(super) fn length(&self) -> u64 {
         self.ended - self.started - self.queued
+    }
+
+    /// Whether it has used up one of its task's attempts.
+    pub(super) fn is_failure(&self) -> bool {
+        matches!(self.outcome, Some(Outcome::Failed | Outcome::Expired))
     }
 
     /// Whether it has advanced its task, or still may.

@@ -81,22 +81,36 @@ fn order_times(task: &mut Task, now: u64) {
 /// The list records only the current delay. Earlier ones follow from its rule, unless an agent or a retry has set them:
 /// then the whole time until the next attempt counts.
 fn estimate_delays(task: &mut Task, retry_delay: Duration) {
-    let (mut failures, used) = (0, task.used_before_retry);
+    let mut failures = task.dropped_failures;
     for index in 0..task.attempts.len() {
         let next = task.attempts.get(index + 1).map(|next| next.started);
+        failures = failures.saturating_add(u32::from(task.attempts[index].is_failure()));
+        let backoff = backoff_step(task, failures);
         let attempt = &mut task.attempts[index];
         let gap = next.unwrap_or(task.ended) - attempt.ended;
-        failures += u32::from(matches!(attempt.outcome, Some(Outcome::Failed | Outcome::Expired)));
         let delay = match (attempt.outcome, task.delayed_until.filter(|_| next.is_none())) {
             (_, Some(until)) => until.saturating_sub(attempt.ended),
-            (Some(Outcome::Failed | Outcome::Expired), _) if failures == used => gap,
+            (Some(Outcome::Failed | Outcome::Expired), _) if backoff.is_none() => gap,
             (Some(Outcome::Postponed | Outcome::Cancelled), _) => gap,
-            (Some(Outcome::Failed), _) => {
-                let since_retry = if failures > used { failures - used } else { failures };
-                u64::try_from(Published.retry_delay(retry_delay, since_retry).as_millis()).unwrap_or(gap)
+            (Some(Outcome::Failed), _) if let Some(step) = backoff => {
+                u64::try_from(Published.retry_delay(retry_delay, step).as_millis()).unwrap_or(gap)
             }
             _ => 0,
         };
         attempt.delay = delay.min(gap);
     }
+}
+
+/// How many failures since the posting or a retry the task had after this many in all. `None` if it then needed a retry.
+fn backoff_step(task: &Task, failures: u32) -> Option<u32> {
+    if failures > task.used_before_retry {
+        return Some(failures - task.used_before_retry);
+    }
+
+    // The list records only the latest retry. The earlier ones came at equal intervals, unless an edit has changed the
+    // number of attempts. Then any failure may have been the last before a retry.
+    if !task.used_before_retry.is_multiple_of(task.attempts_per_retry) {
+        return None;
+    }
+    failures.checked_rem(task.attempts_per_retry).filter(|step| *step > 0)
 }

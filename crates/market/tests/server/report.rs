@@ -6,6 +6,8 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 #[cfg(target_os = "linux")]
 use std::process::Stdio;
+use std::thread::sleep;
+use std::time::Duration;
 
 use althing::coordination::dag::project::WrittenProject;
 #[cfg(target_os = "linux")]
@@ -24,6 +26,37 @@ fn end_next(server: &Server, action: &str, mut body: Value) {
 
 fn sum(parts: &Value) -> u64 {
     parts.as_object().into_iter().flatten().filter_map(|(_, part)| part.as_u64()).sum()
+}
+
+#[test]
+fn every_wait_for_a_retry_is_a_delay() {
+    let server = Server::start(&["--retry-delay", "0s"]);
+    server.must("/v1/tasks", &json!({ "title": "flaky", "attempts": 2 }));
+
+    // In the end, the list has dropped the first attempts.
+    for failures in 1..=36 {
+        end_next(&server, "give-back", json!({ "failed": true }));
+        let history = server.get("/v1/tasks/1").1["history"].take();
+        let history = history.as_array().expect("it has attempts");
+        let time = |value: &Value| {
+            humantime::parse_rfc3339(value.as_str().expect("it is text")).expect("it is a time")
+        };
+        let pauses =
+            history.windows(2).zip(failures + 1 - history.len()..).filter(|(_, number)| number % 2 == 0);
+        let pauses = pauses
+            .filter_map(|(pair, _)| time(&pair[1]["started"]).duration_since(time(&pair[0]["ended"])).ok());
+        let expected = pauses.sum::<Duration>().as_millis() as u64;
+        assert_eq!(
+            server.get("/v1/report?from=1").1["task_time"]["delays_ms"],
+            expected,
+            "{failures} failures"
+        );
+
+        if failures % 2 == 0 {
+            sleep(Duration::from_millis(2));
+            server.must("/v1/tasks/1/retry", &json!({}));
+        }
+    }
 }
 
 #[test]

@@ -1,4 +1,5 @@
 mod own_run;
+mod retries;
 
 use std::collections::BTreeSet;
 
@@ -326,6 +327,7 @@ fn arbitrary(rng: &mut Rng) -> Vec<Task> {
             attempts,
             dropped_attempts: rng.u32(..6) / 5,
             used_before_retry: rng.u32(..3),
+            attempts_per_retry: number as u32 % 3,
             delayed_until: rng.bool().then(|| START + rng.u64(..200)),
             ..Task::default()
         }

@@ -50,18 +50,27 @@ export default async function show(link, signal) {
   };
   $('choices').oninput = paste;
 
-  // The choices belong to one table, and must not override the header of the next. Other numbers make no new table.
-  let words = wordsOf(data.value);
+  // The choices belong to one table, and must not decide how the next one is read.
+  let table = data.value;
   data.oninput = () => {
-    const before = words;
-    words = wordsOf(data.value);
-    if (words && words !== before) for (const select of selects) select.value = '';
+    if (!isSameTable(table, data.value)) for (const select of selects) select.value = '';
+    table = data.value;
     return paste();
   };
   addEventListener('input', save, { signal });
 }
 
 const wordsOf = (table) => [...new Set(table.match(/\p{L}+/gu))].join(' ');
+const rowsOf = (table) => new Set(table.split('\n').map((row) => row.trim()).filter(Boolean));
+
+/** Whether a change is only an edit: it brings no other header, and both versions share most of their rows. */
+function isSameTable(before, after) {
+  if (wordsOf(after) && wordsOf(after) !== wordsOf(before)) return false;
+
+  const oldRows = rowsOf(before);
+  const newRows = rowsOf(after);
+  return 2 * oldRows.intersection(newRows).size > Math.max(oldRows.size, newRows.size);
+}
 
 /** Beside the visitor's own table, the sliders name no best team: they know nothing of that table. */
 function drawTax({ teams, span }, agents, hasOwnTable) {

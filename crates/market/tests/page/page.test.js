@@ -256,6 +256,31 @@ test('a choice holds while the numbers change, but not for the next header', asy
   await sees('#reading', '`ops/s` as throughput');
 });
 
+test('each new table starts without a choice, with or without a header', async () => {
+  const times = '1,100\n2,53\n4,29\n8,18\n16,15\n32,17\n';
+  const rates = '1,100\n2,180\n4,290\n8,340\n16,270\n';
+  const choices = () => page.locator('#choices select').evaluateAll((selects) => selects.map(({ value }) => value));
+  await open('tax');
+  for (const oldHeader of ['', 'threads,result\n']) {
+    for (const steps of [[rates], ['', rates], [times + rates, rates], [oldHeader + rates]]) {
+      await page.fill('#data', oldHeader + times);
+      await page.selectOption('#choices [name=meaning]', 'time');
+      await page.selectOption('#choices [name=decimal]', 'point');
+      await page.fill('#data', oldHeader + times.replace('53', '54'));
+      assert.deepEqual(await choices(), ['time', 'point']);
+
+      for (const table of steps) await page.fill('#data', table);
+      assert.deepEqual(await choices(), ['', ''], JSON.stringify([oldHeader, steps]));
+    }
+  }
+
+  await page.fill('#data', times);
+  await page.selectOption('#choices [name=meaning]', 'time');
+  await page.fill('#data', rates);
+  await sees('#peak', execFileSync(built('althing'), ['fit', '-'], { input: rates, encoding: 'utf8' }).split('\n')[0]);
+  assert.doesNotMatch(page.url(), /meaning=time/);
+});
+
 test('with free coordination, the best team is the smallest that reaches the chain', async () => {
   for (const [chain, team] of [[100, '1 agent'], [50, '2 agents'], [25, '4 agents'], [20, '5 agents'], [10, '10 agents']]) {
     await open(`tax?tasks=24&cost=0&chain=${chain}`);

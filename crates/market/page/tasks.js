@@ -49,6 +49,7 @@ class View {
     $('login').onsubmit = (event) => {
       event.preventDefault();
       sessionStorage.setItem('token', $('token').value.trim());
+      this.detail.clearOutcome();
       $('login').reset();
       $('login').hidden = !$('work').hidden;
       if ($('login').hidden) $('detail').focus();
@@ -62,6 +63,7 @@ class View {
       try {
         while (document.hidden && this.store.isLoaded) await once(document, 'visibilitychange');
         await this.store.load(this.signal);
+        await this.#prepareSearch();
         if (problem) $('login').hidden = true;
         if (problem && problem.status !== 401) notice();
         problem = undefined;
@@ -88,7 +90,12 @@ class View {
     $('rejected').textContent = '';
   }
 
+  async #prepareSearch() {
+    if (this.choice.find) await this.store.loadOutputs(this.signal);
+  }
+
   async #tick() {
+    await this.#prepareSearch();
     this.#draw();
     this.#watched.forEach((task) => this.store.invalidate(task));
     await this.detail.update(this.choice.task);

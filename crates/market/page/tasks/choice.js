@@ -71,8 +71,9 @@ export function matching(store, { only, find, near }, before) {
   const [centre, text] = [store.get(near), find?.trim().toLowerCase()];
   const needed = new Set([near, centre?.parent, ...(centre?.after ?? [])]);
   const isNear = (task) => needed.has(task.task) || task.parent === near || task.after.includes(near);
+  const isFound = (task) => mentions(task, text) || store.outputs.includes(task.task, text);
   const tasks = store.tasks.filter((task) =>
-    (!only || FILTERS[only](task)) && (near === undefined || isNear(task)) && (!text || mentions(task, text)));
+    (!only || FILTERS[only](task)) && (near === undefined || isNear(task)) && (!text || isFound(task)));
   return tasks.length === before.length && tasks.every((task, at) => task === before[at]) ? before : tasks;
 }
 

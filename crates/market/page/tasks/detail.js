@@ -4,6 +4,7 @@ import { $, html, verdict } from '../dom.js';
 import { get, keepRefusal, Refusal, send } from '../server.js';
 import { choose, control, taskLink } from './choice.js';
 import { parseTask } from './json.js';
+import { removeColours } from './output.js';
 import { amount, attemptsOf, duration, hasEnded, moment, outcomeColour, pill } from './parts.js';
 import { patch } from './patch.js';
 
@@ -22,8 +23,7 @@ export class Detail {
     const listed = this.store.get(number);
     if (number !== this.number) {
       [this.number, this.task] = [number, undefined];
-      this.isOutdated = undefined;
-      $('outcome').replaceChildren();
+      this.clearOutcome();
       $('facts').replaceChildren();
       if (number !== undefined) patch($('heading'), heading(number, listed));
     }
@@ -33,13 +33,19 @@ export class Detail {
     else await this.#read();
   }
 
+  /** Removes the message about the latest retry or cancellation. */
+  clearOutcome() {
+    this.isOutdated = undefined;
+    $('outcome').replaceChildren();
+  }
+
   async #read() {
     const [number, listed, request] = [this.number, this.store.get(this.number), (this.request = {})];
     const task = await get(`v1/tasks/${number}`, {}, this.signal, { parse: parseTask }).catch(keepRefusal);
     if (request !== this.request || number !== this.number) return;
     const isRefused = task instanceof Refusal;
-    [this.task, this.listed] = [isRefused ? undefined : task, listed];
-    if (this.task && this.isOutdated?.(task)) $('outcome').replaceChildren();
+    [this.task, this.listed] = [isRefused ? undefined : removeColours(task), listed];
+    if (this.task && this.isOutdated?.(task)) this.clearOutcome();
     const hadFocus = $('detail').contains(document.activeElement);
     patch($('heading'), heading(number, this.task), this.task && actions(task));
     patch($('facts'), isRefused ? html('p', {}, `This task cannot be read: ${task.message}.`) : facts(task, this.store));
@@ -49,7 +55,7 @@ export class Detail {
   async #act(action) {
     const { number, task: before } = this;
     if (action === 'cancel' && !confirm(`Cancel task ${number}, its subtasks, and all tasks that depend on it?`)) return;
-    const [mood, headline, text, isOutdated] = await perform(action, before, this.signal).catch(explain);
+    const [mood, headline, text, isOutdated] = await perform(action, before, this.signal).catch((error) => explain(error, before));
     this.signal.throwIfAborted();
     this.isOutdated = number === this.number ? isOutdated : undefined;
     verdict($('outcome'), mood, headline, number === this.number ? text : `Task ${number}: ${text}`);
@@ -71,11 +77,25 @@ async function perform(action, before, signal) {
 
 const endedAttempts = (task) => (task.history?.length ?? 0) + (task.history_omitted ?? 0);
 
-function explain(error) {
-  if (!(error instanceof Refusal)) return ['warn', 'No answer.', 'The request may have arrived. Check the task’s state before you repeat it.'];
-  if (error.status !== 403 || !sessionStorage.getItem('token')) return ['bad', 'Refused:', `${error.message}.`];
-  $('login').hidden = false;
-  return ['bad', 'Refused:', `${error.message}. You can enter another token at the top of the page.`];
+/** Returns the same as `perform`, for a request that has failed. */
+function explain(error, before) {
+  if (!(error instanceof Refusal)) {
+    return ['warn', 'No answer.', 'The request may have arrived. Check the task’s state before you repeat it.', differsFrom(before)];
+  }
+
+  const wantsToken = error.status === 403 && sessionStorage.getItem('token');
+  if (wantsToken) $('login').hidden = false;
+  const advice = wantsToken ? ' You can enter another token at the top of the page.' : '';
+
+  // A conflict is about the task as the server has it, which the panel may not have shown yet.
+  return ['bad', 'Refused:', `${error.message}.${advice}`, differsFrom(error.status === 409 ? undefined : before)];
+}
+
+/** Returns a function that tells whether a task differs from this one, or else from the first one that it gets. */
+function differsFrom(before) {
+  // The reason why a task waits can change although the task does not.
+  const content = (task) => JSON.stringify({ ...task, why: undefined });
+  return (task) => content(task) !== content((before ??= task));
 }
 
 const heading = (number, task) => [

@@ -44,9 +44,11 @@ function drawFailures(store) {
 function drawMatches(store, { show, only, find, near }, matches) {
   const isFiltered = show !== 'report' && (only || find || near !== undefined);
   $('find').hidden = show === 'report';
+  const isSearching = find?.trim() && store.tasks.some((task) => store.outputs.lacks(task));
   patch($('matches'), isFiltered && [
     `Showing ${matches.length.toLocaleString('en')} of ${amount(store.tasks.length, 'task')}`,
     near === undefined ? '. ' : `: #${near} and its neighbours. `,
+    isSearching && 'Still searching the output. ',
     choose({ only: '', find: '', near: '' }, {}, 'Clear the filters'),
   ]);
 }

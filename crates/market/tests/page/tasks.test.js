@@ -285,6 +285,62 @@ test('the search finds the text of a failure', async (context) => {
   assert.deepEqual(await page.locator('#board a').allTextContents(), ['check']);
 });
 
+test('the search finds every line that a panel shows, also of later attempts, and no colour codes', async (context) => {
+  const server = await start(context);
+  const red = (text) => `\x1b[1;31m${text}\x1b(B\x1b[m`;
+  const linked = (text) => `\x1b]8;;file:///a.rs\x1b\\${text}\x1b]8;;\x07`;
+  const fail = async (name) => (await server.take('ada'))('give-back', {
+    failed: true,
+    why: `${red('exit')} of ${name}\x1b[0`,
+    stdout: `\x1b[2K${red('Test')} ${name} [1m] <b>\nthe end`,
+    stderr: `${red('error')}: ${linked(name)}\nthe end`,
+  });
+  async function finds(words, titles) {
+    await page.fill('#find', words);
+    await page.locator('#matches', { hasNotText: 'Still searching' }).waitFor();
+    assert.deepEqual(await page.locator('#board a').allTextContents(), titles, words);
+  }
+  await server.post('/v1/tasks', [{ title: 'build', attempts: 2 }, { title: 'lint', attempts: 1, priority: -1 }]);
+  for (const name of ['alpha', 'beta', 'gamma']) await fail(name);
+
+  await open('tasks?show=list&task=1', server);
+  await sees('#attempts', 'error: alpha');
+  const shown = await page.locator('#attempts :is(.note, pre)').allTextContents();
+  assert.deepEqual(shown.slice(3), ['exit of alpha', 'Test alpha [1m] <b>\nthe end', 'error: alpha\nthe end']);
+  assert.ok(!(await page.textContent('main')).includes('\x1b'));
+  for (const line of shown.map((text) => text.split('\n')[0])) await finds(line, ['build']);
+  await finds('THE END', ['build', 'lint']);
+  await finds('31m', []);
+
+  await finds('error: delta', []);
+  await server.post('/v1/tasks/2/retry', {});
+  await fail('delta');
+  await sees('#board', 'lint');
+  await open('tasks?show=list&find=error:+gamma', server);
+  assert.deepEqual(await page.locator('#board a').allTextContents(), ['lint']);
+});
+
+test('the message about a failed request stays until the task changes', async (context) => {
+  const server = await start(context);
+  await server.post('/v1/tasks', { title: 'build' });
+  await open('tasks?task=1', server);
+  const refuse = (status) => (route) => route.fulfill({ status, json: { error: 'not now' } });
+  const isTask = ({ pathname }) => pathname === '/v1/tasks/1';
+  const failures = [[refuse(403), 'Refused'], [refuse(409), 'Refused'], [(route) => route.abort(), 'No answer']];
+
+  for (const [index, [answer, message]] of failures.entries()) {
+    await page.route(isTask, (route) => (route.request().method() === 'DELETE' ? answer(route) : route.fallback()));
+    await cancel();
+    await sees('#outcome', message);
+    for (let reads = 0; reads < 2; reads++) await page.waitForResponse((response) => isTask(new URL(response.url())));
+    assert.ok((await text('#outcome')).includes(message));
+
+    server.command('edit', '1', '--title', `version ${index}`, '--url', server.url);
+    await sees('#heading', `version ${index}`);
+    assert.equal(await page.textContent('#outcome'), '');
+  }
+});
+
 test('a token without the right is refused with the reason, and a manager’s token works', async (context) => {
   let agent, manager;
   const server = await start(context, (server) => {
@@ -305,6 +361,7 @@ test('a token without the right is refused with the reason, and a manager’s to
   await sees('#outcome', /Refused: `ada` may not cancel tasks.*--manager/);
   assert.equal(await stateOf(server, 1, headers), 'open');
   await enter(manager);
+  assert.equal(await page.textContent('#outcome'), '');
   await cancel();
   await sees(node(1), 'cancelled');
 

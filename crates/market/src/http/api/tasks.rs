@@ -106,6 +106,9 @@ struct Selection {
     /// With `true`, each task has `posted`, `started` and `history`. Its attempts have no notes and no output.
     #[serde(default)]
     history: bool,
+    /// With `true`, each task has the same as with `history`, and its attempts have their notes and output.
+    #[serde(default)]
+    output: bool,
 }
 
 async fn list(
@@ -118,7 +121,11 @@ async fn list(
     }
     let states = selection.state.iter().flat_map(|states| states.split(',')).map(json::State::parse);
     let states = states.collect::<Result<Vec<_>, _>>().map_err(Failure::invalid)?;
-    let describe = if selection.history { TaskView::all_with_history } else { TaskView::all };
+    let describe = match (selection.output, selection.history) {
+        (true, _) => TaskView::all_with_output,
+        (false, true) => TaskView::all_with_history,
+        (false, false) => TaskView::all,
+    };
     Ok(Json(service.list_tasks_as(describe, selection.after, limit, &states).await?))
 }
 

@@ -57,6 +57,7 @@ const FILES: &[(&str, &str)] = files![
     "tasks/json.js",
     "tasks/layout.js",
     "tasks/list.js",
+    "tasks/output.js",
     "tasks/overview.js",
     "tasks/parts.js",
     "tasks/patch.js",

@@ -30,6 +30,7 @@ pub mod gantt;
 pub mod heft;
 pub mod list;
 mod marks;
+mod timeline;
 pub mod verify;
 pub(super) mod window;
 

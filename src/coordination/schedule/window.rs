@@ -10,7 +10,8 @@ use alloc::vec::Vec;
 use core::cmp::Reverse;
 
 use crate::coordination::dag::TaskGraph;
-use crate::coordination::schedule::{Agent, Bounds, Durations, Placement, Schedule};
+use crate::coordination::schedule::timeline::Timeline;
+use crate::coordination::schedule::{Agent, Bounds, Placement, Schedule};
 
 /// Rearranges the valid schedule `unlimited`, so that no agent has more than `limit` tasks. `None` if that is impossible.
 ///
@@ -47,38 +48,6 @@ pub(crate) fn rearrange(
 
     let makespan = timeline.free.into_iter().max()?;
     Some(Schedule { agents: agents.len(), placements: timeline.placements, makespan, bounds })
-}
-
-/// A partial schedule, in which each new task follows the agent's last one.
-struct Timeline<'a> {
-    graph: &'a TaskGraph,
-    agents: &'a [Agent],
-    placements: Vec<Placement>,
-    /// When each agent finishes its last task.
-    free: Vec<u64>,
-}
-
-impl<'a> Timeline<'a> {
-    fn new(graph: &'a TaskGraph, agents: &'a [Agent]) -> Self {
-        let placements = vec![Placement::default(); graph.tasks().len()];
-        Self { graph, agents, placements, free: vec![0; agents.len()] }
-    }
-
-    /// `None` if the agent cannot do the task. Its predecessors must have been placed.
-    fn earliest(&self, task: usize, agent: usize) -> Option<Placement> {
-        let duration = self.agents.duration(self.graph, task, agent)?;
-        let arrivals = self.graph.predecessors(task).map(|(from, delay)| {
-            let before = self.placements[from];
-            before.finish + if before.agent == agent { 0 } else { delay }
-        });
-        let start = arrivals.fold(self.free[agent], u64::max);
-        Some(Placement { agent, start, finish: start + duration })
-    }
-
-    fn place(&mut self, task: usize, placement: Placement) {
-        self.placements[task] = placement;
-        self.free[placement.agent] = placement.finish;
-    }
 }
 
 /// An agent's place among identical ones. Taking the agent that has been idle longest fills the windows evenly.

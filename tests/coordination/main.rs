@@ -7,6 +7,7 @@ mod advisor;
 mod intervals;
 mod lambert;
 mod laws;
+mod local_search;
 mod measured;
 mod numbers;
 mod ooda;

@@ -12,9 +12,12 @@ use althing::coordination::planner::{
 };
 use althing::coordination::schedule::{Agent, Priority, ScheduleError, list, verify};
 use althing::coordination::sync_cost::{Shape, Table};
+use althing_test_support::sized;
 use proptest::prelude::*;
+use rand::RngExt;
 
-use crate::schedules::world::{agent, agents, edge, graph, graphs, needing_nothing};
+use crate::local_search::planned;
+use crate::schedules::world::{agent, agents, edge, graph, graphs, graphs_of, needing_nothing};
 use crate::support::{config, count, fraction, magnitude, random, shapes, sync};
 
 fn planner(graph: &TaskGraph, agents: &[Agent]) -> Planner {
@@ -49,6 +52,21 @@ fn overhead_of_run(workload: &Workload, agents: Count, batch: u32) -> f64 {
 fn prices() -> impl Strategy<Value = (f64, f64, Shape)> {
     let price = || prop_oneof![Just(0.0), 1e-3..0.5];
     (price(), price(), prop::sample::select(shapes()))
+}
+
+/// The naive twin of the search takes the `makespan` of every team of up to `most` agents.
+fn compare_with_every_team(graph: &TaskGraph, most: usize, price: f64, makespan: impl Fn(&[Agent]) -> f64) {
+    let mut planner = planner(graph, &Agent::alike(most));
+    planner.workload_mut().sync = sync(price, Shape::Linear);
+    let overhead = |k: usize| planner.workload().surface().best_batch(count(k as u32)).overhead;
+    let times: Vec<_> = (1..=most).map(|k| makespan(&Agent::alike(k)) + overhead(k)).collect();
+    let best = times.iter().copied().fold(f64::INFINITY, f64::min);
+    let first = |limit: f64| times.iter().position(|time| *time <= limit).map(|at| count(at as u32 + 1));
+
+    let it = advised(&planner);
+    assert!(it.is_exhaustive);
+    assert_eq!((Some(it.advice.point.agents), it.advice.predicted), (first(best), best));
+    assert_eq!(Some(it.smallest_near.agents), first(1.05 * best * (1.0 + 1e-9)));
 }
 
 proptest! {
@@ -87,28 +105,17 @@ proptest! {
         prop_assert_eq!(near.map(|(agents, _)| agents), Some(it.smallest_near.agents));
     }
 
-    /// The naive twin schedules every team.
+    /// These graphs are too large for the local search, so each team has its list schedule.
     #[test]
     fn the_search_finds_what_trying_every_team_finds(
-        graph in graphs(200, 0),
-        most in 1..120_usize,
+        graph in (510..600_usize).prop_flat_map(|tasks| graphs_of(tasks, 0)),
+        most in 1..200_usize,
         price in prop_oneof![Just(0.0), 1e-3..0.3],
     ) {
-        prop_assume!(graph.tasks().len() > 12 && graph.work() > 0);
         let graph = needing_nothing(&graph);
-        let mut planner = planner(&graph, &Agent::alike(most));
-        planner.workload_mut().sync = sync(price, Shape::Linear);
-        let time = |k: usize| {
-            let schedule = list(&graph, &Agent::alike(k), Priority::BottomLevel).expect("a schedule");
-            schedule.makespan as f64 + planner.workload().surface().best_batch(count(k as u32)).overhead
-        };
-        let times: Vec<_> = (1..=most).map(time).collect();
-        let best = times.iter().copied().fold(f64::INFINITY, f64::min);
-        let first = |limit: f64| times.iter().position(|time| *time <= limit).map(|at| count(at as u32 + 1));
-        let it = advised(&planner);
-        prop_assert!(it.is_exhaustive);
-        prop_assert_eq!((Some(it.advice.point.agents), it.advice.predicted), (first(best), best));
-        prop_assert_eq!(Some(it.smallest_near.agents), first(1.05 * best * (1.0 + 1e-9)));
+        compare_with_every_team(&graph, most, price, |team| {
+            list(&graph, team, Priority::BottomLevel).expect("a schedule").makespan as f64
+        });
     }
 
     #[test]
@@ -145,6 +152,18 @@ proptest! {
     fn enough_agents_reach_the_critical_path(graph in graphs(60, 0)) {
         let schedule = list(&graph, &Agent::alike(enough_agents(&graph)), Priority::BottomLevel);
         prop_assert_eq!(schedule.expect("a schedule").makespan, graph.span());
+    }
+}
+
+/// Teams of 17 to 20 are not in the table, so the search must find them.
+#[test]
+fn the_search_compares_teams_by_their_shortened_schedules() {
+    let mut random = random(1);
+    for _ in 0..sized(1, 10) {
+        let times: Vec<_> = (0..48).map(|_| random.random_range(20..50)).collect();
+        let graph = graph(&times, &[]);
+        let price = random.random_range(4.0..6.0);
+        compare_with_every_team(&graph, 21, price, |team| planned(&graph, team));
     }
 }
 

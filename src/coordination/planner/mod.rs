@@ -25,8 +25,10 @@
 //! ```
 //!
 //! A team's time is the makespan of its schedule plus the overhead of syncs and rework, which comes from
-//! the cost model in [`regimes`](super::regimes). The schedule is a list schedule, or a HEFT schedule if
-//! results take time to travel. For up to twelve tasks, an exact search tries to improve on it.
+//! the cost model in [`regimes`](super::regimes). The planner starts from a list schedule, or from a HEFT
+//! schedule if results take time to travel. A deterministic local search then shortens the schedule by moving
+//! and swapping tasks. It has a fixed budget of work, so it does less for larger graphs, and nothing for
+//! more than a few hundred tasks. For up to twelve tasks, an exact search looks for the optimum.
 //!
 //! A last batch that is not full counts as a whole sync. No agent gets more tasks than its context window holds.
 
@@ -204,6 +206,7 @@ impl Planner {
     /// A schedule takes O(n log n + e), or O(k (n^2 + e)) if results take time to travel. A large graph
     /// takes fewer than 100 schedules for up to 10,000 agents. If syncs have a cost and identical agents are
     /// too few for the critical path, finding the [`Bottleneck`] takes up to 66 more schedules.
+    /// The local search adds a bounded amount of work to each schedule.
     pub fn plan(&self) -> Plan {
         let mut workload = self.workload.clone();
         workload.k_max = workload.k_max.min(Count::nearest(self.agents.len() as u32));

@@ -10,6 +10,7 @@ use super::overhead::Overhead;
 use crate::coordination::dag::TaskGraph;
 use crate::coordination::numbers::Count;
 use crate::coordination::regimes::{Point, Regime};
+use crate::coordination::schedule::local_search::shorten;
 use crate::coordination::schedule::verify::highest_load;
 use crate::coordination::schedule::window::rearrange;
 use crate::coordination::schedule::{Agent, Priority, Schedule, ScheduleError, exact, heft, list, verify};
@@ -85,9 +86,9 @@ impl Scheduled {
 
         let is_small = graph.tasks().len().max(agents.len()) <= exact::MOST_TASKS;
         let improvable = heuristic.as_ref().ok().filter(|it| is_small && it.makespan > it.bounds.lower);
-        let exact = improvable.and_then(|schedule| match window {
-            Some(limit) => exact::improve(graph, agents, schedule.clone(), limit, MAX_NODES).ok(),
-            None => exact(graph, agents, MAX_NODES).ok(),
+        let exact = improvable.and_then(|schedule| {
+            let limit = window.unwrap_or(graph.tasks().len());
+            exact::improve(graph, agents, schedule.clone(), limit, MAX_NODES).ok()
         });
 
         Self { heuristic, exact, violation: None }
@@ -136,10 +137,11 @@ fn heuristic(graph: &TaskGraph, agents: &[Agent], window: Option<usize>) -> Resu
         0 => list(graph, agents, Priority::BottomLevel)?,
         _ => heft(graph, agents)?,
     };
-    match window.filter(|limit| highest_load(&schedule, graph) > *limit) {
-        Some(limit) => rearrange(graph, agents, &schedule, limit).ok_or(NoSchedule::NoRoom),
-        None => Ok(schedule),
-    }
+    let schedule = match window.filter(|limit| highest_load(&schedule, graph) > *limit) {
+        Some(limit) => rearrange(graph, agents, &schedule, limit).ok_or(NoSchedule::NoRoom)?,
+        None => schedule,
+    };
+    Ok(shorten(graph, agents, window, schedule))
 }
 
 /// One row for a single agent. A team has one for the parallel regime and, if it can work in batches, one

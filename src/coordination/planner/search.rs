@@ -18,6 +18,7 @@ const TABULATED: u32 = 16;
 /// The most schedules for each of the two bisections: for the best team, and for the smallest one near it.
 const MAX_BISECTIONS: usize = 24;
 /// The most tasks, edges and agents that an exhaustive search may visit, summed over its schedules.
+/// The local search has a budget of its own.
 const MAX_STEPS: u64 = 20_000_000;
 
 /// Numbers from 1 to `most`: all of them up to `each`. Above it, each number is larger than the last by one

@@ -29,6 +29,7 @@ pub mod exact;
 pub mod gantt;
 pub mod heft;
 pub mod list;
+pub(super) mod local_search;
 mod marks;
 mod timeline;
 pub mod verify;

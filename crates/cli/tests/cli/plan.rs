@@ -33,6 +33,14 @@ fn the_figures_of_the_article_are_printed_for_comparison() {
     assert!(text.contains("best by formula: hybrid, 5 agents, batches of 12: time 9.558"), "{text}");
 }
 
+/// The optimum for five agents is 8.44 without syncs. Their list schedule takes 9.48, which would put four agents within 5%.
+#[test]
+fn the_example_of_the_article_gets_its_shortest_schedule() {
+    let text = printed(&althing(&["plan", ARTICLE], b""));
+    assert!(text.starts_with("Use 5 agents. A verified schedule takes 9.784, including 1.344 for"), "{text}");
+    assert!(text.contains("No smaller team is within 5% of that."), "{text}");
+}
+
 #[test]
 fn the_json_lines_match_each_other_and_the_formulas() {
     let output = althing(&["plan", ARTICLE, "--json"], b"");

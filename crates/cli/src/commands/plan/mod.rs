@@ -99,8 +99,9 @@ Other fields, with their defaults in brackets:
 Columns of the table:
   regime        serial: one agent; parallel: a sync after each task; hybrid: a sync after each batch of tasks
   lower bound   no schedule is faster, and none may be as fast
-  scheduled     the time of a verified schedule: a list schedule, HEFT if results take time to travel, or the
-                result of an exact search for up to 12 tasks and agents
+  scheduled     the time of a verified schedule: a list schedule, or HEFT if results take time to travel.
+                For up to a few hundred tasks, a local search shortens it by moving and swapping tasks, and
+                for up to 12 tasks and agents, an exact search looks for the optimum
   upper bound   the scheduler is never slower
   overhead      what syncs and rework cost; all times include it. A last batch that is not full needs a
                 whole sync

@@ -78,6 +78,64 @@ fn the_style_of_predecessors_does_not_change_the_links() {
     }
 }
 
+/// The law: however a letter is set apart from the name, and however a cell lists the letters, the links are the same.
+#[test]
+fn letters_are_codes() {
+    let styles = [
+        "N: Work",
+        "N. Work",
+        "N) Work",
+        "(N) Work",
+        "[N] Work",
+        "**N** \u{2014} Work",
+        "N - Work",
+        "N Work",
+    ];
+    let cells = ["A, B and C", "a + b & c (review)", "A-C", "after A to C", "Tasks C; A; B"];
+
+    for (style, cell) in styles.iter().flat_map(|style| cells.map(|cell| (style, cell))) {
+        for longest in ["A", "B", "C"] {
+            // `D` lies between `A` and `C`, but is not in that range.
+            let rows = ["A", "D", "C", "B", "E"].map(|code| {
+                let days = if code == "D" {
+                    7
+                } else if code == longest {
+                    5
+                } else {
+                    3
+                };
+                format!("{} | {days} | {}", style.replace('N', code), if code == "E" { cell } else { "-" })
+            });
+            assert_eq!(number(&problem("Task | Days | Depends on", &rows), "span"), 8.0, "{rows:?}");
+        }
+    }
+}
+
+#[test]
+fn a_letter_that_may_be_no_code_is_refused() {
+    for (first, second, cell) in [
+        ("A new roof", "Paint", "A"),
+        ("A/B test", "B: Paint", "A"),
+        ("E-mail", "B: Paint", "E"),
+        ("A: Roof", "A: Paint", "A"),
+        ("A: Roof", "B: Paint", "B (or A)"),
+        ("A: Roof", "B: Paint", "(A)"),
+        ("A: Roof", "B: Paint", "B-A"),
+    ] {
+        let rows = [format!("{first} | 1 | -"), format!("{second} | 1 | -"), format!("C: Move | 1 | {cell}")];
+        assert!(
+            refused(&run("Task | Days | Depends on", &rows)).contains("row 5: the predecessor"),
+            "{rows:?}"
+        );
+    }
+}
+
+#[test]
+fn a_prefix_may_recur_among_other_codes() {
+    let rows = ["T1: Build | 2 | -", "QA: Test | 3 | T1", "QA: Review | 1 | T1"].map(String::from);
+    assert_eq!(number(&problem("Task | Days | Depends on", &rows), "span"), 5.0);
+}
+
 #[test]
 fn a_range_counts_its_codes_and_a_total_may_have_a_remark() {
     for remark in ["Sequential", "(8 days)"] {

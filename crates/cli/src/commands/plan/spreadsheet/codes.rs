@@ -20,8 +20,13 @@ const CONJUNCTIONS: [&str; 6] = [" and ", "&", "+", ";", "<br>", "\n"];
 const DASHES: [&str; 5] = ["-", "\u{2013}", "\u{2014}", " to ", ".."];
 /// Longer cells are prose.
 const MAX_CELL_BYTES: usize = 1_000;
+/// A longer word before a colon is no code.
+const MAX_LETTERS: usize = 3;
 
-/// The codes with which the cells of some columns begin, such as `T1` or `Phase 2`.
+/// Finds the label and the code with which a cell begins.
+type CodeReader<'a> = &'a dyn Fn(&str) -> Option<(Option<String>, String)>;
+
+/// The codes with which the cells of some columns begin, such as `T1`, `Phase 2` or `A`.
 pub struct Codes(Vec<Column>);
 
 struct Column {
@@ -38,11 +43,11 @@ impl Codes {
             .columns()
             .into_iter()
             .filter(|column| !columns.used().contains(column) && heading(*column).is_some());
-        let read = |column: usize| {
+        let read = |column: usize, code_of: CodeReader<'_>| {
             let mut tasks = HashMap::new();
             let mut labels = Vec::new();
             for (task, row) in table.rows().iter().enumerate() {
-                let Some((label, code)) = leading_code(row.cell(column)) else { continue };
+                let Some((label, code)) = code_of(row.cell(column)) else { continue };
                 labels.extend(label.filter(|label| !labels.contains(label)));
                 // If a code recurs, the column names groups of tasks, and is ignored.
                 if tasks.insert(code, task).is_some() {
@@ -55,7 +60,16 @@ impl Codes {
             }
             Some(Column { tasks, labels })
         };
-        Self(columns.id.into_iter().chain([columns.name]).chain(others).filter_map(read).collect())
+
+        let mut found = Vec::new();
+        for column in columns.id.into_iter().chain([columns.name]).chain(others) {
+            found.extend(read(column, &leading_code));
+
+            // Letters are read on their own, so that a prefix such as `QA:` can recur among other codes.
+            let is_lettered = table.rows().iter().all(|row| letter_code(row.cell(column), true).is_some());
+            found.extend(read(column, &|cell| Some((None, letter_code(cell, is_lettered)?))));
+        }
+        Self(found)
     }
 
     /// Whether these `numbers` are codes, and not row numbers. For that, a column must contain them all, have a code in each
@@ -75,7 +89,11 @@ impl Codes {
         own: usize,
         by_name: impl Fn(&str) -> Option<usize>,
     ) -> Option<Vec<usize>> {
-        let text = without_remarks(Some(cell).filter(|cell| cell.len() <= MAX_CELL_BYTES)?, &by_name)?;
+        let has_code = |text: &str| {
+            words(text).iter().any(|word| self.0.iter().any(|column| column.tasks.contains_key(word)))
+        };
+        let refers = |text: &str| by_name(text).is_some() || has_code(text);
+        let text = without_remarks(Some(cell).filter(|cell| cell.len() <= MAX_CELL_BYTES)?, refers)?;
         let text = CONJUNCTIONS.iter().fold(text, |text, conjunction| text.replace(conjunction, ","));
         let mut tasks = Vec::new();
         // In `Tasks 1, 2` the label also applies to the second code.
@@ -100,7 +118,7 @@ impl Codes {
         Some(tasks)
     }
 
-    /// The tasks of `t2`, `t1-t3`, `t1-3` or `1-phase 3`.
+    /// The tasks of `t2`, `t1-t3`, `t1-3`, `a-c` or `1-phase 3`.
     fn range(&self, text: &str, label: Option<&String>) -> Option<Vec<usize>> {
         let find = |code: &str| {
             let columns =
@@ -122,7 +140,12 @@ impl Codes {
                 let counted = counted.and_then(|(first, last)| {
                     (first..=last).map(|number| find(&format!("{prefix}{number}"))).collect()
                 });
-                // A range that is not a numeric sequence, such as `1.2-2.1`, means all rows from the first code to the last.
+                let counted = counted.or_else(|| {
+                    let letters = first.parse::<char>().ok()?..=last.parse().ok()?;
+                    let is_rising = letters.start().is_alphabetic() && letters.start() < letters.end();
+                    is_rising.then(|| letters.map(|letter| find(&letter.to_string())).collect())?
+                });
+                // A range that is not a sequence, such as `1.2-2.1`, means all rows from the first code to the last.
                 counted.or_else(|| {
                     let last = find(&format!("{prefix}{last}")).or_else(|| find(last))?;
                     Some((find(first).filter(|first| *first < last)?..=last).collect())
@@ -133,7 +156,7 @@ impl Codes {
 }
 
 /// Removes emphasis, and text in brackets. `None` if that text may be another predecessor, a link type or a lag.
-fn without_remarks(cell: &str, by_name: impl Fn(&str) -> Option<usize>) -> Option<String> {
+fn without_remarks(cell: &str, refers_to_task: impl Fn(&str) -> bool) -> Option<String> {
     let mut text = cell.replace(['*', '`', '#'], "");
     while let Some((before, rest)) = text.split_once('(') {
         let (remark, after) = rest.split_once(')')?;
@@ -143,9 +166,9 @@ fn without_remarks(cell: &str, by_name: impl Fn(&str) -> Option<usize>) -> Optio
             return None;
         }
         let is_link = |word: &str| {
-            word.contains(char::is_numeric) || is_among(word, LINK_WORDS) || by_name(word).is_some()
+            word.contains(char::is_numeric) || is_among(word, LINK_WORDS) || refers_to_task(word)
         };
-        if remark.split([' ', ',']).any(is_link) || by_name(remark).is_some() {
+        if remark.split([' ', ',']).any(is_link) || refers_to_task(remark) {
             return None;
         }
         text = format!("{before}{after}");
@@ -162,6 +185,25 @@ fn leading_code(cell: &str) -> Option<(Option<String>, String)> {
     let label = label(first);
     let code = if label.is_some() { words.next()? } else { first };
     (code.contains(char::is_numeric) || label.is_some() && code.len() == 1).then(|| (label, code.into()))
+}
+
+/// The code in a cell such as `A: Dig`, `(b) Sow` or `IV - Water`. Without punctuation, a capital is a code only if the
+/// whole column `is_lettered`, because `A new roof` has none.
+fn letter_code(cell: &str, is_lettered: bool) -> Option<String> {
+    let cell = cell.replace(['*', '`'], "");
+    let cell = cell.trim_start_matches(['(', '[']);
+    let (code, rest) = cell.split_at(cell.find(|char: char| !char.is_alphabetic())?);
+
+    let is_set_apart = [":", " :", ")", "]", ". ", " - ", " \u{2013} ", "\u{2014}", " \u{2014}"]
+        .iter()
+        .any(|mark| rest.starts_with(mark));
+    let is_upper_case = code.chars().all(char::is_uppercase);
+    let is_code = match code.chars().count() {
+        1 => is_set_apart || (is_lettered && is_upper_case && rest.starts_with(' ')),
+        2..=MAX_LETTERS => is_set_apart && is_upper_case,
+        _ => false,
+    };
+    is_code.then(|| code.to_lowercase())
 }
 
 /// The singular of a label.

@@ -113,6 +113,8 @@ pub enum Error {
         quoted(.name), quoted(.agents)
     )]
     PerAgent { name: String, divisor: String, agents: String },
+    #[error("row {row}: {} comes before the header's first bar, and would shift its names; remove it", quoted(.text))]
+    TextBeforeHeader { row: usize, text: String },
 }
 
 impl Error {

@@ -131,6 +131,17 @@ pub(crate) fn is_rule(line: &str) -> bool {
     is_drawn && line.contains(['-', '=', '\u{2500}', '\u{2550}'])
 }
 
+/// Text that would give each column the name of its neighbour, such as a caption or a terminal's colour code.
+fn text_before_header<'a>(header: &'a str, rule: &str) -> Option<&'a str> {
+    let (text, _) = header.split_once('|')?;
+    let has_outer_bar = rule.trim_start().starts_with('|') && bars(header) >= bars(rule);
+    (!text.is_empty() && has_outer_bar).then(|| text.trim_end())
+}
+
+fn bars(line: &str) -> usize {
+    line.matches('|').count() - line.matches("\\|").count()
+}
+
 /// Text for the `csv` crate, with the line and the kind of each record.
 #[derive(Default)]
 struct Records {
@@ -163,8 +174,11 @@ impl Records {
                 return Err(Error::TooManyRows { row: number });
             }
             let kind = if separator == Separator::Bars {
-                let is_ruled = lines.peek().is_some_and(|(next, _)| is_rule(next));
-                self.add_barred(content, !is_in_table && is_ruled)
+                let rule = lines.peek().map(|(next, _)| *next).filter(|next| !is_in_table && is_rule(next));
+                if let Some(text) = rule.and_then(|rule| text_before_header(content, rule)) {
+                    return Err(Error::TextBeforeHeader { row: number, text: text.into() });
+                }
+                self.add_barred(content, rule.is_some())
             } else {
                 self.add_delimited(line, number, separator)
             };

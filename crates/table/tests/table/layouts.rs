@@ -137,6 +137,26 @@ fn a_title_with_known_words_does_not_replace_a_header_with_unknown_ones() {
 }
 
 #[test]
+fn text_before_the_first_bar_does_not_shift_the_names() {
+    let table = |header: &str| format!("{header}\n|---|---|---|\n| 1 | 120 | 0.2 |\n| 2 | 230 | 0.3 |\n");
+    let header = "| clients | tps | stddev |";
+
+    for (before, after) in [("Results:", ""), ("\u{1b}[1m", "\u{1b}[0m")] {
+        let refused = read(table(&format!("{before}{header}{after}")));
+        assert_eq!(refused, Err(Error::TextBeforeHeader { row: 1, text: before.into() }));
+    }
+    for header in
+        [header, "clients | tps | stddev", "clients | tps | stddev |", "| clients | tps | stddev |\u{1b}[0m"]
+    {
+        assert_eq!(
+            read(table(header)).map(|found| found.points),
+            Ok(vec![(1.0, 120.0), (2.0, 230.0)]),
+            "{header}"
+        );
+    }
+}
+
+#[test]
 fn a_lone_quotation_mark_within_a_field_is_text() {
     let found = read("threads;seconds;disk\n1;4;3.5\"\n2;2;2.5\", used\n").map(|it| it.points);
     assert_eq!(found, Ok(vec![(1.0, 0.25), (2.0, 0.5)]));

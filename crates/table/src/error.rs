@@ -1,6 +1,6 @@
 //! Errors and warnings from reading a table.
 
-use crate::measurements::WORK;
+use crate::measurements::{AGENTS, WORK};
 use crate::text::quoted;
 use crate::{MAX_BYTES, MAX_COLUMNS, MAX_ROWS};
 
@@ -97,8 +97,8 @@ pub enum Error {
     #[error("a run has failed in every row: {failures}")]
     AllFailed { failures: String },
     #[error(
-        "column {} divides the rows into series that differ at the same k: {}; keep the rows of one series, or \
-         remove the column to pool them", quoted(.name), listed(.labels)
+        "column {} divides the rows into series that differ: {}; keep the rows of one series (a fit needs 4), or \
+         if they are repetitions, keep the median for each k", quoted(.name), listed(.labels)
     )]
     SeveralSeries { name: String, labels: Vec<String> },
     #[error("line {line}: there is a null character; save the file as UTF-8, or a workbook as CSV in UTF-8")]
@@ -113,6 +113,27 @@ pub enum Error {
         quoted(.name), quoted(.agents)
     )]
     PerAgent { name: String, divisor: String, agents: String },
+    #[error("cannot tell which column has the {AGENTS}; the columns are {}", listed(.columns))]
+    AgentsInLabel {
+        columns: Vec<String>,
+        /// The name of a column whose labels contain a number, which may or may not count agents.
+        name: String,
+        /// The place of that column, from 1.
+        place: usize,
+        /// Its first label.
+        label: String,
+    },
+    #[error(
+        "column {} may be the amount of work (weak scaling), but it is not proportional to k, as if it were a side length \
+         or one agent's share; fit the table without it if the job is fixed, or else give the work of all agents per unit \
+         of time in a column `throughput`", quoted(.name)
+    )]
+    UnevenWork { name: String },
+    #[error(
+        "every run has the exit code {code}, so every run may have failed; if that code means success, remove \
+         `exit_codes` from the file, or use hyperfine's --export-csv"
+    )]
+    SameExitCode { code: u64 },
     #[error("row {row}: {} comes before the header's first bar, and would shift its names; remove it", quoted(.text))]
     TextBeforeHeader { row: usize, text: String },
 }
@@ -124,6 +145,7 @@ impl Error {
             Self::AmbiguousNumber { .. } => Some(Choice::DecimalMark),
             Self::AmbiguousMeaning { .. } => Some(Choice::Meaning),
             Self::GrowingWork { .. } => Some(Choice::Column(WORK)),
+            Self::AgentsInLabel { .. } => Some(Choice::Column(AGENTS)),
             Self::UnknownColumn { role, .. }
             | Self::NoColumn { role, .. }
             | Self::AmbiguousColumn { role, .. }

@@ -151,8 +151,8 @@ fn parse(text: &str, mark: char, group: char) -> Option<f64> {
 impl Table {
     /// Reads a column in which every row must have a number. `role` names it in messages.
     ///
-    /// Unless `mark` is given, the decimal mark is the one that any cell of the column proves, or else any
-    /// cell of the `related` columns. Without proof, `1,234` is ambiguous. So is `1.234` between semicolons, or
+    /// Unless `mark` is given, the decimal mark is the one that any cell of the column proves, or else the one on which
+    /// the `related` columns agree. Without proof, `1,234` is ambiguous. So is `1.234` between semicolons, or
     /// among much larger whole numbers unless commas separate the fields.
     ///
     /// A range such as `3-5 s` is read as its middle. A deviation as in `80 ± 3` and a remark in brackets are ignored.
@@ -222,10 +222,8 @@ impl Table {
     ) -> Result<Numbers, Error> {
         let cells = || self.rows().iter().map(|row| (row.line(), row.cell(column))).zip(readings);
         let own = || cells().find_map(|((row, _), it)| Some((it.mark()?, format!("row {row}"))));
-        let proven = mark.map(|mark| (mark, "your choice".into())).or_else(own).or_else(|| {
-            let cells = related.iter().flat_map(|column| self.rows().iter().map(|row| row.cell(*column)));
-            cells.filter_map(|cell| Reading::new(cell)?.mark()).next().map(|mark| (mark, String::new()))
-        });
+        let of_related = || Some((self.mark_of(related)?, String::new()));
+        let proven = mark.map(|mark| (mark, "your choice".into())).or_else(own).or_else(of_related);
         if proven.is_none() {
             self.assume_point(cells())?;
         }
@@ -269,6 +267,14 @@ impl Table {
         let texts = [example(true), example(false), working_time].into_iter().flatten();
         let note = texts.reduce(|first, next| format!("{first}; {next}")).map(|text| Note::new(text, None));
         Ok(Numbers { values, unit: (!unit.is_empty()).then(|| unit.into()), note })
+    }
+
+    /// The decimal mark that cells of these columns prove, unless they contradict each other.
+    fn mark_of(&self, columns: &[usize]) -> Option<DecimalMark> {
+        let read = |cell| Reading::new(cell).or_else(|| informal::read(cell, Quantity::Measurement));
+        let cells = columns.iter().flat_map(|column| self.rows().iter().map(|row| row.cell(*column)));
+        let mut marks = cells.filter(|cell| cell.contains(['.', ','])).filter_map(|cell| read(cell)?.mark());
+        marks.next().filter(|first| marks.all(|other| other == *first))
     }
 
     /// Checks that a decimal point is a safe assumption for cells that prove nothing.

@@ -46,9 +46,8 @@ fn specsdm91_has_its_published_fit() {
     assert!(interval[0] < 96.5 && interval[1] > 96.6, "{interval:?}");
     assert_eq!((number(&it, "degrees_of_freedom"), number(&it, "rows")), (4.0, 7.0));
     assert_eq!((&it["choice"]["model"], &it["limit"]), (&json!("usl"), &Value::Null));
-    let miss = "the law misses 1 of 7 rows by more than a quarter: row 2 has a throughput of 64.900, but the law gives \
-        89.995. Check that the right columns were read, and that the rows are one series";
-    assert_eq!(it["warnings"], json!([miss]));
+    // The law is 39% too high for one generator, but that is only 1.3% of the highest throughput.
+    assert_eq!(it["warnings"], json!([]));
     let squares = it["residuals"].as_array().expect("a list").iter();
     assert_near(squares.map(|it| it.as_f64().expect("a number").powi(2)).sum(), number(&it, "ssr"), 1e-12);
 }
@@ -165,41 +164,28 @@ fn slow_runs_count_as_much_as_fast_ones() {
 }
 
 #[test]
-fn a_fit_that_lost_its_weights_says_so() {
-    for (single, is_weighted) in [(30, false), (170, true)] {
-        let table = format!("threads,seconds\n1,{single}\n2,92\n4,48\n8,26\n16,14.5\n32,9\n");
-        let text = printed(&fit(table.as_bytes(), &[]));
-        assert_eq!(text.contains("weighted SSR"), is_weighted, "{text}");
-        assert_eq!(text.contains("relative errors did not converge"), !is_weighted, "{text}");
-    }
+fn a_fit_that_lost_its_weights_gives_no_coefficients() {
+    let table = |single| format!("threads,seconds\n1,{single}\n2,92\n4,48\n8,26\n16,14.5\n32,9\n");
+    assert!(printed(&fit(table(170).as_bytes(), &[])).contains("weighted SSR"));
+    assert!(refused(&fit(table(30).as_bytes(), &[])).contains("remove row 2"));
 
     for exact in ["1,30\n2,30\n4,30\n8,30\n", "1,80\n2,40\n4,20\n8,10\n", "1,100\n2,55\n5,28\n10,19\n"] {
         let text = printed(&fit(format!("threads,seconds\n{exact}").as_bytes(), &[]));
-        assert!(!text.contains("relative errors did not converge"), "{text}");
+        assert!(text.contains("weighted SSR"), "{text}");
     }
 }
 
 #[test]
-fn a_law_that_fits_too_badly_or_too_well_gets_a_warning() {
-    let warnings = |rows: &str| {
-        fitted(&fit(format!("threads,seconds\n{rows}").as_bytes(), &["--json"]))["warnings"].to_string()
-    };
+fn a_disturbed_repetition_is_noise_but_a_second_series_is_refused() {
+    let run = |rows: &str| fit(format!("threads,seconds\n{rows}").as_bytes(), &["--json"]);
     let series = "1,100\n2,53\n4,29\n8,18\n16,15\n32,17\n";
-    assert_eq!(warnings(series), "[]");
-    assert_eq!(warnings(&format!("{}4,24\n", series.repeat(4))), "[]");
-    for (rows, expected) in [
-        (
-            format!("{}4,22\n", series.repeat(4)),
-            "misses 1 of 25 rows by more than a quarter: row 26 has a time of 22.000",
-        ),
-        (format!("{series}1,50\n2,26\n4,14\n8,9\n"), "the rows are one series"),
-        ("1,30\n2,30\n4,30\n8,30\n".into(), "fits every row exactly"),
-        ("1,80\n2,40\n4,20\n8,10\n".into(), "fits every row exactly"),
-        ("1,80\n1,81\n2,45\n4,30\n".into(), "three different k"),
-    ] {
-        let said = warnings(&rows);
-        assert!(said.contains(expected), "{rows}{said}");
+    for rows in [series.into(), format!("{}4,24\n", series.repeat(4)), format!("{}4,22\n", series.repeat(4))]
+    {
+        assert_eq!(fitted(&run(&rows))["warnings"], json!([]), "{rows}");
     }
+
+    let said = refused(&run(&format!("{series}1,50\n2,26\n4,14\n8,9\n")));
+    assert!(said.contains("differ too much to be repetitions, such as rows 2 and 8"), "{said}");
 }
 
 #[test]
@@ -370,7 +356,7 @@ fn a_run_that_failed_is_no_measurement() {
         assert!(it["warnings"].to_string().contains("left out: row 7"), "{it}");
     }
     assert_eq!(fitted(&scan(0, &json!(0)))["rows"], 7);
-    assert!(fitted(&scan(1, &json!(1)))["warnings"].to_string().contains("every run has the exit code 1"));
+    assert!(refused(&scan(1, &json!(1))).contains("every run has the exit code 1"));
     assert!(refused(&scan(137, &json!(137))).contains("failed in every row: row 1 (exit code 137)"));
     let few = [0, 0, 9].map(|code| json!({"mean": 5, "exit_codes": [code], "parameters": {"j": code + 1}}));
     let said = refused(&fit(json!({"results": few}).to_string().as_bytes(), &[]));

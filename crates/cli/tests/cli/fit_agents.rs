@@ -93,12 +93,12 @@ fn named_commands_need_no_new_measurement() {
     for name in names {
         let export = export(&[("command", name)]);
         let said = refused(&althing(&["fit", "-"], &export));
-        assert!(said.ends_with("choose with --k-column command"), "{said}");
+        assert!(said.contains("choose with --k-column command;"), "{said}");
         assert!((serial_fraction(&export, &["--k-column", "command"]) - 0.3).abs() < 0.001);
     }
 
     // The flag is named only where it works.
-    let command: Column = ("command", |k| format!("./sort --threads {k} words.txt"));
+    let command: Column = ("command", |k| format!("./sort --threads {k} --buffer {}", 8.0 * k));
     let said = refused(&althing(&["fit", "-"], &export(&[command])));
     assert!(said.contains("has no parameter"), "{said}");
     assert!(!said.contains("--k-column"), "{said}");

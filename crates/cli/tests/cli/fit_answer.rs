@@ -24,20 +24,72 @@ fn serial_fraction(text: &str) -> &str {
     text.lines().find_map(|line| line.strip_prefix("serial fraction: ")).expect("it is printed")
 }
 
+fn measured(team: u32) -> String {
+    format!(
+        "The smallest measured team within 5% of the best has {team} agents. These rows do not prove a peak"
+    )
+}
+
 #[test]
-fn the_first_line_has_the_best_team_or_says_that_there_is_no_peak() {
+fn the_first_line_has_the_proved_peak_or_else_a_measured_team() {
+    let beyond = ", and a larger team may be faster.";
     for (rows, expected) in [
-        ("1,100 2,53 4,29 8,18 16,15 32,17", "The best team has 17 agents (95% interval: 16 to 19)."),
-        (
-            "1,101 2,56 4,45 8,51",
-            "These rows do not prove a peak. The best team may have 4 agents (95% interval: 3 or more).",
-        ),
-        ("1,100 2,54 4,32 8,20 16,14", "These rows show no peak."),
-        ("1,100 2,55.2 4,32.4 8,21.3", "These rows show no peak."),
+        ("1,100 2,53 4,29 8,18 16,15 32,17", "The best team has 17 agents (95% interval: 16 to 19).".into()),
+        ("1,101 2,56 4,45 8,51", measured(4) + "."),
+        ("1,100 2,54 4,32 8,20 16,14", measured(16) + beyond),
+        ("1,100 2,55.2 4,32.4 8,21.3", measured(8) + beyond),
+        // Exactly 5% slower is near enough.
+        ("1,70 2,38 4,21 8,20", measured(4) + "."),
+        ("1,70 2,38 4,21.1 8,20", measured(8) + beyond),
+        // One lucky run does not choose the team.
+        ("1,100 2,54 4,32 4,32 4,20 8,20 16,20", measured(8) + "."),
+        // Any three sizes fit the law, however often they are repeated.
+        ("1,100 1,101 1,99 8,20 8,20.1 8,19.9 64,70 64,71 64,69", measured(8) + "."),
     ] {
         let text = text(&table("threads,seconds", rows));
-        assert_eq!(text.lines().next(), Some(expected), "{text}");
+        assert_eq!(text.lines().next(), Some(expected.as_str()), "{text}");
     }
+}
+
+/// The law imitates a plateau with a peak somewhere on it, and the F test often accepts that peak.
+#[test]
+fn on_a_plateau_the_answer_is_the_team_at_which_it_begins() {
+    let scans: [Vec<u32>; 3] =
+        [(1..=16).collect(), vec![1, 2, 4, 8, 16, 32, 64, 128], vec![1, 2, 4, 6, 8, 12, 16, 24]];
+
+    for seed in 0..sized(36, 600) {
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
+        let sizes = &scans[random.random_range(0..scans.len())];
+        let cores = [4, 8][random.random_range(0..2)];
+        let serial = random.random_range(0.0..0.1);
+        let header = ["threads,ops/s", "threads,elapsed", "clients,latency"][seed as usize % 3];
+
+        let row = |k: &u32| {
+            let time =
+                (serial + (1.0 - serial) / f64::from(cores.min(*k))) * random.random_range(0.995..1.005);
+            let value = [1.0 / time, time, f64::from(*k) * time][seed as usize % 3];
+            format!("{k},{:.2}", 1_000.0 * value)
+        };
+        let table = table(header, &sizes.iter().map(row).collect::<Vec<_>>().join(" "));
+
+        let text = text(&table);
+        assert!(text.starts_with(&(measured(cores) + ".")), "seed {seed}: {text}");
+        let json = json(&table);
+        assert_eq!(json["peak_proved"], false);
+        assert_eq!(number(&json["smallest_near"], "k"), f64::from(cores));
+    }
+}
+
+#[test]
+fn a_law_that_misses_the_rows_decides_nothing() {
+    let table = table("threads,seconds", "1,100 2,51 4,26 8,13.5 16,48 32,50");
+    let text = text(&table);
+
+    assert!(text.starts_with(&measured(8)), "{text}");
+    assert_eq!(serial_fraction(&text), "these rows do not decide it");
+    assert!(text.contains("warning: the law misses"), "{text}");
+    assert!(!text.contains("sigma") && !text.contains("work:"), "{text}");
+    assert_eq!(json(&table)["law_fits"], false);
 }
 
 #[test]

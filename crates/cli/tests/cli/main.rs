@@ -12,6 +12,7 @@ mod docs;
 mod fit;
 mod fit_agents;
 mod fit_answer;
+mod fit_refusals;
 mod limits;
 mod liveness;
 mod overview;

@@ -2,9 +2,10 @@
 
 use std::fmt;
 
-use althing::coordination::usl::{Fit, Interval};
+use althing::coordination::usl::{Fit, Interval, PeakInterval};
 
 use super::Fitted;
+use super::teams::NEAR_PERCENT;
 
 /// No measurement supports more significant digits of a fraction, even if the law fits exactly.
 const MAX_DIGITS: i32 = 3;
@@ -14,31 +15,35 @@ const MAX_DECIMALS: i32 = 6;
 const MAX_FACTOR: f64 = 2.0;
 /// The floating-point error that is ignored when a bound is rounded outwards, in units of the last digit.
 const TOLERANCE: f64 = 1e-6;
+const UNDECIDED: &str = "these rows do not decide it";
 
 /// The first line of the output. `largest` is the largest measured team.
 pub fn best_team(fitted: &Fitted, largest: f64) -> String {
-    // A peak far beyond the rows, which may also be infinitely far away, is no advice.
-    let is_bounded = fitted.peak_interval.is_some_and(|interval| interval.high.is_some());
-    let Some(peak) = fitted.fit.usl.peak().filter(|peak| is_bounded || peak.k <= 2.0 * largest) else {
-        return "These rows show no peak.".into();
-    };
-
-    let interval = match fitted.peak_interval {
-        None => "no interval is known".into(),
-        Some(interval) => match (whole_team(interval.low), interval.high.map(whole_team)) {
-            (low, None) => format!("95% interval: {low} or more"),
-            (low, Some(high)) if low == high => format!("95% interval: only {low}"),
-            (low, Some(high)) => format!("95% interval: {low} to {high}"),
-        },
-    };
-    let team = whole_team(peak.k);
-    let agents = if team == 1.0 { "agent" } else { "agents" };
-
-    if fitted.is_peak_proved {
-        format!("The best team has {team} {agents} ({interval}).")
-    } else {
-        format!("These rows do not prove a peak. The best team may have {team} {agents} ({interval}).")
+    if let Some(peak) = fitted.fit.usl.peak().filter(|_| fitted.is_peak_proved)
+        && let Some(PeakInterval { low, high: Some(high) }) = fitted.peak_interval
+    {
+        let interval = match (whole_team(low), whole_team(high)) {
+            (low, high) if low == high => format!("only {low}"),
+            (low, high) => format!("{low} to {high}"),
+        };
+        return format!("The best team has {} (95% interval: {interval}).", agents(whole_team(peak.k)));
     }
+
+    let team = fitted.smallest_near.k;
+    let beyond = if team < largest { "" } else { ", and a larger team may be faster" };
+    format!(
+        "The smallest measured team within {NEAR_PERCENT}% of the best has {}. These rows do not prove a peak{beyond}.",
+        agents(team)
+    )
+}
+
+fn agents(count: f64) -> String {
+    if count == 1.0 { "1 agent".into() } else { format!("{count} agents") }
+}
+
+/// The serial fraction with its interval, as far as the rows decide it.
+pub fn serial_fraction(fitted: &Fitted) -> String {
+    if fitted.law_fits { SerialFraction::of(&fitted.fit).to_string() } else { UNDECIDED.into() }
 }
 
 /// The best whole number of agents for a law with this peak. By the law, `k + 1` agents beat `k` exactly if
@@ -95,7 +100,7 @@ impl fmt::Display for SerialFraction {
         } else if low > 0.0 || high < 100.0 {
             write!(f, "between {low:.decimals$}% and {high:.decimals$}% (95% interval)")
         } else {
-            f.write_str("these rows do not decide it")
+            f.write_str(UNDECIDED)
         }
     }
 }

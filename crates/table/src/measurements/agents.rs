@@ -2,8 +2,9 @@
 
 use super::columns::{has_results, kind, sample, varies};
 use super::names::{AGENTS_OR_RESULTS, Kind, counts_repeats};
-use super::{AGENTS, hyperfine};
+use super::{AGENTS, hyperfine, labels};
 use crate::informal::{self, Quantity};
+use crate::number::is_quantity;
 use crate::text::is_among;
 use crate::{Error, Table};
 
@@ -12,6 +13,41 @@ const MAX_FIRST_TEAM: f64 = 16.0;
 
 /// `free` has the columns without a role. If `has_value`, the measured value is not among them.
 pub(super) fn choose(table: &Table, free: &[usize], has_value: bool) -> Result<usize, Error> {
+    let chosen = by_name_or_elimination(table, free, has_value);
+    let is_missing = match chosen {
+        Ok(column) => counts(table, column).next().is_none(),
+        Err(Error::NoColumn { .. } | Error::NoParameter) => true,
+        Err(_) => false,
+    };
+
+    // A command named `threads=4` has the number of agents, but one named `size=4` does not. Only the user can tell.
+    if is_missing
+        && let Some(&column) = free.iter().find(|column| has_numbered_labels(table, **column))
+        && let Some(label) = sample(table, column).next()
+    {
+        let columns = table.labels(&table.columns());
+        return Err(Error::AgentsInLabel {
+            columns,
+            name: table.label(column),
+            place: column + 1,
+            label: label.into(),
+        });
+    }
+    chosen
+}
+
+/// Whether a column has text from which a team size can be read for each row.
+fn has_numbered_labels(table: &Table, column: usize) -> bool {
+    let is_command = hyperfine::column(table, "command") == Some(column);
+    if is_command && counts(table, column).count() == sample(table, column).count() {
+        return true;
+    }
+
+    let is_text = !sample(table, column).any(is_quantity) && !has_results(table, column);
+    is_text && labels::numbers(table, column).is_some_and(|sizes| !sizes.contains(&0.0))
+}
+
+fn by_name_or_elimination(table: &Table, free: &[usize], has_value: bool) -> Result<usize, Error> {
     let rank = |column: usize| {
         let rank = kind(table, column).rank_as_agents()?;
         let is_candidate = free.contains(&column) && may_have_agents(table, column);

@@ -1,13 +1,21 @@
 //! Chooses the column with the number of agents and the column with the measured value.
 
-use super::names::{Kind, counts_repeats, names_result, rank_of_statistic};
-use super::{AGENTS, Meaning, Options, VALUE, WORK, agents, hyperfine};
+use super::names::{Kind, counts_repeats, divisor, names_result, rank_of_statistic};
+use super::{AGENTS, Meaning, Options, VALUE, WORK, agents, hyperfine, spread};
 use crate::informal::{self, Quantity};
 use crate::number::{Reading, is_quantity};
-use crate::{Error, Table, unit};
+use crate::text::{is_among, words};
+use crate::{DecimalMark, Error, Table, unit};
 
 /// How many rows are looked at to see whether a column has numbers.
 const SAMPLE_ROWS: usize = 50;
+/// One column is a multiple of another if their ratio varies by at most this factor. That allows for three digits.
+const MAX_ROUNDING: f64 = 1.01;
+/// In fewer rows, a column may be a multiple of another by chance.
+const MIN_MULTIPLES: usize = 3;
+/// Names of columns in which a point or a comma is no decimal mark.
+const DOTTED_LABELS: &str =
+    "version ver v release build id no nr # run test step section date datum day affinity";
 
 /// The columns, with what their names say.
 pub(super) struct Columns {
@@ -57,9 +65,14 @@ fn choose_value(table: &Table, mut free: Vec<usize>, options: &Options) -> Resul
         free.retain(|column| has_numbers(table, *column) && kind(table, *column) != Kind::SideNote);
     }
     let best = |columns: &[usize]| {
-        let named = table.best(VALUE, |column| {
+        let rank = |column| {
             let rank = columns.contains(&column).then(|| kind(table, column).rank_as_value(wanted))??;
             Some((rank, rank_of_statistic(table.name(column))))
+        };
+        let named = table.best(VALUE, rank).or_else(|tie| {
+            let highest = columns.iter().map(|column| rank(*column)).max().flatten();
+            let tied: Vec<_> = columns.iter().copied().filter(|column| rank(*column) == highest).collect();
+            first_of_multiples(table, &tied, options).map(Some).ok_or(tie)
         })?;
         let only = columns.first().copied().filter(|_| columns.len() == 1);
         named.or(only).ok_or_else(|| Error::NoColumn { role: VALUE, columns: table.labels(&table.columns()) })
@@ -90,6 +103,81 @@ fn choose_value(table: &Table, mut free: Vec<usize>, options: &Options) -> Resul
     }
 }
 
+/// Settles a tie between columns such as `tps` and `qps`, if they have the same measurement in different units.
+fn first_of_multiples(table: &Table, tied: &[usize], options: &Options) -> Option<usize> {
+    let (&first, others) = tied.split_first().filter(|_| table.rows().len() >= MIN_MULTIPLES)?;
+    let numbers = number_reader(table, options);
+    let values = numbers(first)?;
+
+    // A latency may be a multiple of a run time, but the two give different throughputs.
+    let meaning = |column| (kind(table, column), divisor(table.name(column)));
+    let is_same = |other: &usize| {
+        meaning(*other) == meaning(first)
+            && numbers(*other).is_some_and(|others| are_multiples(&values, &others))
+    };
+    others.iter().all(is_same).then_some(first)
+}
+
+/// The unused columns that may have a measurement which differs from the `points`, each a k and a throughput.
+pub(super) fn other_values(
+    table: &Table,
+    used: &[usize],
+    points: &[(f64, f64)],
+    options: &Options,
+) -> Vec<String> {
+    // Such a column says nothing new: it follows the team, the throughput, the run time or the latency.
+    let derived: [fn(&(f64, f64)) -> f64; 4] = [
+        |(k, _)| *k,
+        |(_, throughput)| *throughput,
+        |(_, throughput)| 1.0 / throughput,
+        |(k, throughput)| k / throughput,
+    ];
+    let derived = derived.map(|formula| points.iter().map(formula).collect::<Vec<_>>());
+
+    let numbers = number_reader(table, options);
+    let may_be_value = |column: &usize| {
+        let kind = kind(table, *column);
+        let is_new = |values: Vec<f64>| !derived.iter().any(|known| are_multiples(known, &values));
+        !used.contains(column)
+            && !is_index(table, *column)
+            && (kind == Kind::Unknown || kind.rank_as_value(None).is_some())
+            && !counts_repeats(table.name(*column))
+            && varies(table, *column)
+            && numbers(*column).is_some_and(is_new)
+    };
+    table.columns().into_iter().filter(may_be_value).map(|column| table.label(column)).collect()
+}
+
+/// Reads columns only to compare them. If the decimal mark is ambiguous, a multiple is one with either mark.
+fn number_reader(table: &Table, options: &Options) -> impl Fn(usize) -> Option<Vec<f64>> {
+    move |column| {
+        let read = |mark| table.numbers((column, VALUE), &[], mark).ok();
+        let marks = [options.decimal_mark, Some(DecimalMark::Point), Some(DecimalMark::Comma)];
+        marks.into_iter().find_map(read).map(|numbers| numbers.values)
+    }
+}
+
+fn are_multiples(one: &[f64], other: &[f64]) -> bool {
+    let ratios = one.iter().zip(other).map(|(one, other)| one / other);
+    spread(ratios) <= MAX_ROUNDING
+}
+
+/// The columns whose numbers can show the decimal mark. Others may have versions, dates or prose.
+pub(super) fn showing_decimal_mark(table: &Table, agents: usize) -> Vec<usize> {
+    let is_measured = |column: usize| {
+        let is_label = words(table.name(column)).iter().any(|word| is_among(word, DOTTED_LABELS));
+        let has_only_numbers = sample(table, column).all(|cell| cell.is_empty() || has_number(cell));
+        // A constant under an unknown name, such as `python`, is more likely a version than a measurement.
+        !is_label && has_only_numbers && (has_results(table, column) || varies(table, column))
+    };
+    let shows_mark = |column: &usize| {
+        *column == agents
+            || Kind::of(table.name(*column)).rank_as_value(None).is_some()
+            || is_measured(*column)
+    };
+    table.columns().into_iter().filter(shows_mark).collect()
+}
+
 pub(super) fn varies(table: &Table, column: usize) -> bool {
     table.rows().windows(2).any(|pair| pair[0].cell(column) != pair[1].cell(column))
 }
@@ -107,8 +195,11 @@ pub(super) fn has_results(table: &Table, column: usize) -> bool {
 }
 
 fn has_numbers(table: &Table, column: usize) -> bool {
-    sample(table, column)
-        .any(|cell| is_quantity(cell) || informal::read(cell, Quantity::Measurement).is_some())
+    sample(table, column).any(has_number)
+}
+
+fn has_number(cell: &str) -> bool {
+    is_quantity(cell) || informal::read(cell, Quantity::Measurement).is_some()
 }
 
 pub(super) fn kind(table: &Table, column: usize) -> Kind {

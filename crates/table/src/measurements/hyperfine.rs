@@ -59,11 +59,10 @@ fn drop_failures(table: &mut Table, codes: &[&[Value]]) -> Result<Option<Note>, 
     let failures: Vec<_> = (0..codes.len()).filter_map(|index| Some((index + 1, failure(index)?))).collect();
     let Some(&(_, first)) = failures.first() else { return Ok(None) };
     // Some programs, such as `diff`, give their answer as a small exit code. Larger ones come from a shell or a signal.
-    if matches!(first.as_u64(), Some(..126)) && codes.iter().copied().flatten().all(|code| code == first) {
-        return Ok(Some(Note::new(
-            format!("every run has the exit code {first}; if that is a failure, the times mean nothing"),
-            None,
-        )));
+    if let Some(code @ ..126) = first.as_u64()
+        && codes.iter().copied().flatten().all(|other| other == first)
+    {
+        return Err(Error::SameExitCode { code });
     }
     let told = failures.iter().take(SHOWN).map(|(row, code)| match code.as_i64() {
         Some(code) => format!("row {row} (exit code {code})"),

@@ -6,6 +6,7 @@
 mod agents;
 mod columns;
 mod hyperfine;
+mod labels;
 mod names;
 mod series;
 mod work;
@@ -14,7 +15,7 @@ use crate::error::listed;
 use crate::informal::{Quantity, plain_count};
 use crate::number::is_number;
 use crate::text::{is_among, quoted, words};
-use crate::{DecimalMark, Error, Note, Row, Schema, Table, json, unit};
+use crate::{DecimalMark, Error, Note, Numbers, Row, Schema, Table, json, unit};
 use columns::Columns;
 use names::Kind;
 
@@ -27,6 +28,8 @@ pub const WORK: &str = "amount of work";
 /// Words that stand in the place of a number of agents. Such a row may be for another program, or for any number.
 const NO_COUNT: &str =
     "sequential seq serial baseline single reference original auto default all max unlimited";
+/// Caches and noise may explain that a throughput changes by this factor more than the team does.
+pub(crate) const MAX_JUMP: f64 = 1.5;
 
 /// What was measured.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -88,8 +91,10 @@ pub struct Measurements {
     pub unit: Option<String>,
     /// What was left out or assumed.
     pub notes: Vec<Note>,
-    /// Runs that were left out, series that were pooled, and work that is not proportional to `k`.
+    /// Measurements that were left out, because a run failed or has no number of agents.
     pub warnings: Vec<Note>,
+    /// The other columns that may have the measured value. Empty if the user has chosen it.
+    pub(crate) other_values: Vec<String>,
 }
 
 impl Measurements {
@@ -125,7 +130,9 @@ impl Measurements {
         }
         check_commas(&table, value)?;
         let uncounted = remove_uncounted(&mut table, agents);
-        let ks = table.quantities((agents, "k"), &[value], options.decimal_mark, Quantity::Count)?;
+        let mut related = columns::showing_decimal_mark(&table, agents);
+        related.push(value);
+        let ks = team_sizes(&table, agents, &related, options)?;
         let suffix = dropped_suffix(&table, agents, &ks.values);
         let used: Vec<_> = [agents, value].into_iter().chain(work).collect();
         let chosen = work.map(|_| Meaning::Time).or(options.meaning);
@@ -134,10 +141,8 @@ impl Measurements {
             (None, Kind::SomeTime | Kind::TimePerItem) => "time",
             (None, _) => "throughput",
         };
-        let values = table.numbers((value, role), &related_columns(&table, agents), options.decimal_mark)?;
+        let values = table.numbers((value, role), &related, options.decimal_mark)?;
         let mut pairs: Vec<_> = ks.values.iter().copied().zip(values.values).collect();
-        // The other columns of hyperfine are statistics, and its commands have been checked.
-        let pooled = if is_hyperfine { Vec::new() } else { series::check(&table, &used, &pairs)? };
         // If the name says nothing, the unit in the cells may.
         let of_unit =
             values.unit.as_deref().filter(|it| kind == Kind::Unknown && unit::is_unit(it)).map(Kind::of);
@@ -170,12 +175,27 @@ impl Measurements {
                 .into_iter()
                 .chain([ks.note, suffix, values.note, summed].into_iter().flatten())
                 .collect(),
-            warnings: [failures, uncounted].into_iter().flatten().chain(pooled).collect(),
+            warnings: [failures, uncounted].into_iter().flatten().collect(),
+            other_values: Vec::new(),
         };
         if let Some(column) = work {
             read.count_work(&table, column, options.decimal_mark)?;
         }
+
+        // The other columns of hyperfine are statistics, and its commands have been checked.
+        if !is_hyperfine {
+            read.compare_unused(&table, &used, options)?;
+        }
         Ok(read)
+    }
+
+    /// Looks for several series, and for other measurements, in the columns that are not `used`.
+    fn compare_unused(&mut self, table: &Table, used: &[usize], options: &Options) -> Result<(), Error> {
+        self.notes.extend(series::check(table, used, &self.points)?);
+        if options.value.is_none() {
+            self.other_values = columns::other_values(table, used, &self.points, options);
+        }
+        Ok(())
     }
 
     /// The largest number of agents, or 1 if that is more.
@@ -211,10 +231,27 @@ fn table(bytes: &[u8], options: &Options) -> Result<Table, Error> {
     Table::read(bytes, &Schema::new(&knows))
 }
 
-/// The columns whose numbers can show the decimal mark. Others may have versions or prose.
-fn related_columns(table: &Table, agents: usize) -> Vec<usize> {
-    let is_measured = |column: &usize| Kind::of(table.name(*column)).rank_as_value(None).is_some();
-    [agents].into_iter().chain(table.columns().into_iter().filter(is_measured)).collect()
+/// Reads the column with the agents. If the user has chosen it, it may also have labels that contain their number.
+fn team_sizes(table: &Table, column: usize, related: &[usize], options: &Options) -> Result<Numbers, Error> {
+    let plain = table.quantities((column, "k"), related, options.decimal_mark, Quantity::Count);
+    if options.agents.is_some()
+        && matches!(plain, Err(Error::NoNumber { .. }))
+        && let Some(values) = labels::numbers(table, column)
+        && let Some((row, k)) = table.rows().first().zip(values.first())
+    {
+        let text = format!("{} in row {} was read as {k}", quoted(row.cell(column)), row.line());
+        return Ok(Numbers { values, unit: None, note: Some(Note::new(text, None)) });
+    }
+    plain
+}
+
+/// The factor between the largest value and the smallest. Infinite unless all of them are positive.
+fn spread(values: impl Iterator<Item = f64> + Clone) -> f64 {
+    if values.clone().all(|value| value > 0.0 && value.is_finite()) {
+        values.clone().fold(0.0, f64::max) / values.fold(f64::MAX, f64::min)
+    } else {
+        f64::INFINITY
+    }
 }
 
 /// Whether a word such as `threads` names agents.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::MAX_JUMP;
 use super::names::{Kind, names_result};
 use crate::error::listed;
 use crate::number::is_quantity;
@@ -11,8 +12,15 @@ use crate::{Error, Note, Table};
 /// Names of columns that count the repetitions of one measurement.
 const REPETITIONS: &str = "run trial rep repeat repetition replicate iteration iter i seed sample round attempt try \
     pass measurement no nr # lauf durchlauf versuch messung wiederholung";
-/// Noise may explain that two series differ by these factors: on average, and at one k.
-const MEAN_NOISE: f64 = 1.1;
+/// Names of columns that say what was measured, so that their labels are series even if nothing else shows it.
+const SUBJECTS: &str = "test workload benchmark scenario version variant implementation algorithm program engine \
+    backend database dataset operation query";
+/// Names of columns that comment on single rows.
+const REMARKS: &str = "remark remarks note notes comment comments";
+/// Series are pooled if they differ by at most this factor at every k. The pool is then within 5% of each, which is
+/// the tolerance of the answer.
+const MAX_POOLED: f64 = 1.1;
+/// Noise may explain that repetitions differ by this factor.
 const MAX_NOISE: f64 = 1.25;
 
 /// For the bits of each k, the sum of the logarithms of its values, and their number.
@@ -25,36 +33,71 @@ struct Gap {
     max: f64,
 }
 
-/// Refuses series that differ, and warns of those that are pooled. `pairs` has each row's k and value.
-pub(super) fn check(table: &Table, used: &[usize], pairs: &[(f64, f64)]) -> Result<Vec<Note>, Error> {
-    let mut warnings = Vec::new();
+/// Refuses series that differ, and notes those that are pooled. `points` has each row's k and throughput.
+pub(super) fn check(table: &Table, used: &[usize], points: &[(f64, f64)]) -> Result<Vec<Note>, Error> {
+    let mut notes = Vec::new();
     for column in table.columns().into_iter().filter(|column| !used.contains(column)) {
         let mut series = BTreeMap::<&str, Series>::new();
-        for (row, (k, value)) in table.rows().iter().zip(pairs).filter(|(_, pair)| pair.1.ln().is_finite()) {
+        for (row, (k, value)) in table.rows().iter().zip(points).filter(|(_, pair)| pair.1.ln().is_finite()) {
             let (sum, count) = series.entry(row.cell(column)).or_default().entry(k.to_bits()).or_default();
             *sum += value.ln();
             *count += 1.0;
         }
-        let Some(gap) = widest_gap(&series).filter(|_| !is_measured(table.name(column), &series)) else {
+        if is_measured(table.name(column), &series) {
             continue;
-        };
+        }
+
         let name = table.label(column);
         let labels: Vec<_> = series.keys().map(|label| label.to_string()).collect();
         let is_repeated = counts_repetitions(table.name(column), &labels);
-        if !is_repeated && (gap.mean > MEAN_NOISE || gap.max > MAX_NOISE) {
+        let gap = widest_gap(&series);
+        let differ = if is_repeated {
+            gap.is_some_and(|gap| gap.mean > MAX_NOISE)
+        } else {
+            gap.is_some_and(|gap| gap.max > MAX_POOLED) || are_apart(table.name(column), &series)
+        };
+        if differ {
             return Err(Error::SeveralSeries { name, labels });
         }
-        if !is_repeated || gap.mean > MAX_NOISE {
+
+        if let Some(gap) = gap.filter(|_| !is_repeated) {
             let text = format!(
-                "the series in column {} ({}) were pooled, although they differ by up to {:.0}% at the same k",
+                "the series in column {} ({}) were pooled, because they differ by at most {:.0}% at the same k",
                 quoted(&name),
                 listed(&labels),
                 100.0 * (gap.max - 1.0)
             );
-            warnings.push(Note::new(text, None));
+            notes.push(Note::new(text, None));
         }
     }
-    Ok(warnings)
+    Ok(notes)
+}
+
+/// Whether series differ that may share few k, or none. Their labels may also mark the parts of one series, as
+/// `one socket` and `two sockets` do, but then the throughput does not jump where the label changes.
+fn are_apart(name: &str, series: &BTreeMap<&str, Series>) -> bool {
+    // A column with gaps has remarks. One with a new label for each k describes the teams.
+    let scans = series.values().filter(|points| points.len() > 1).count();
+    let is_named = |list| words(name).iter().any(|word| is_among(word, list));
+    if is_named(REMARKS) || series.contains_key("") || scans == 0 {
+        return false;
+    }
+
+    let mut points = Vec::new();
+    for (label, sizes) in series {
+        points.extend(sizes.iter().map(|(k, (sum, count))| (f64::from_bits(*k), sum / count, *label)));
+    }
+    points.sort_by(|one, other| one.0.total_cmp(&other.0).then(one.1.total_cmp(&other.1)));
+
+    let share_no_size = points.is_sorted_by(|one, next| one.0 < next.0);
+    if share_no_size && is_named(SUBJECTS) && scans > 1 {
+        return true;
+    }
+
+    points.array_windows().any(|[(k, log, label), (next_k, next_log, next_label)]| {
+        let limit = if k == next_k { MAX_NOISE } else { MAX_JUMP * next_k / k };
+        label != next_label && (next_log - log).abs() > limit.ln()
+    })
 }
 
 /// Compares the longest series with each one that shares at least half of its k. A remark on a few rows is no series.

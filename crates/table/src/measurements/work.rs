@@ -2,7 +2,7 @@
 
 use super::columns::has_results;
 use super::names::{Kind, counts_repeats};
-use super::{Meaning, Measurements, WORK};
+use super::{Meaning, Measurements, WORK, spread};
 use crate::text::{is_among, quoted, words};
 use crate::{DecimalMark, Error, Note, Table};
 
@@ -28,12 +28,8 @@ impl Measurements {
         mark: Option<DecimalMark>,
     ) -> Result<(), Error> {
         let amounts = table.numbers((column, WORK), &[], mark)?;
-        if !is_proportional(self.points.iter().map(|(k, _)| *k).zip(amounts.values.iter().copied())) {
-            let text = format!(
-                "column {} is not proportional to k. It must be the work of all agents together, not a share or a side length",
-                quoted(&table.label(column))
-            );
-            self.warnings.push(Note::new(text, None));
+        if !is_total(self.points.iter().map(|(k, _)| *k).zip(amounts.values.iter().copied())) {
+            return Err(Error::UnevenWork { name: table.label(column) });
         }
         self.points
             .iter_mut()
@@ -58,36 +54,46 @@ pub(super) fn check_fixed(
     let (_, first) = times.iter().copied().min_by(|one, other| one.0.total_cmp(&other.0)).unwrap_or_default();
     let speeds_up = times.iter().any(|(_, time)| MAX_WEAK_SPEEDUP * time < first);
 
-    let grows = |column: &usize| {
-        let name = table.name(*column);
+    let growth = |column: usize| {
+        let name = table.name(column);
         let has = |list| words(name).iter().any(|word| is_among(word, list));
         let may_be_work =
-            matches!(Kind::of(name), Kind::Count | Kind::Unknown) && !has_results(table, *column);
-        if used.contains(column) || has(RESOURCES) || !may_be_work {
-            return false;
+            matches!(Kind::of(name), Kind::Count | Kind::Unknown) && !has_results(table, column);
+        if used.contains(&column) || has(RESOURCES) || !may_be_work {
+            return None;
         }
         // If a comma is ambiguous, either reading shows the growth.
-        let read = |mark| table.numbers((*column, WORK), &[], mark);
-        let Ok(amounts) = read(mark).or_else(|_| read(Some(DecimalMark::Point))) else { return false };
+        let read = |mark| table.numbers((column, WORK), &[], mark);
+        let amounts = read(mark).or_else(|_| read(Some(DecimalMark::Point))).ok()?;
         let mut rows: Vec<_> = times.iter().map(|(k, _)| *k).zip(amounts.values).collect();
         rows.sort_by(|one, other| one.0.total_cmp(&other.0));
         rows.dedup();
-        rows.len() >= MIN_TEAM_SIZES
+        let grows = rows.len() >= MIN_TEAM_SIZES
             && rows.is_sorted_by(|one, next| one.0 < next.0 && one.1 < next.1)
             && if is_proportional(rows.iter().copied()) {
                 !speeds_up
             } else {
                 has(AMOUNTS) && !counts_repeats(name)
-            }
+            };
+
+        // Only the first error advises to name the column, so it is for a column that `count_work` accepts.
+        let name = table.label(column);
+        let error =
+            if is_total(rows.into_iter()) { Error::GrowingWork { name } } else { Error::UnevenWork { name } };
+        grows.then_some(error)
     };
-    match table.columns().into_iter().find(grows) {
-        Some(column) => Err(Error::GrowingWork { name: table.label(column) }),
-        None => Ok(()),
-    }
+    table.columns().into_iter().find_map(growth).map_or(Ok(()), Err)
+}
+
+/// Whether the amounts are those of all agents together. Each row is a number of agents and an amount.
+fn is_total(rows: impl Iterator<Item = (f64, f64)> + Clone) -> bool {
+    // Grids are rounded, so a total is only roughly proportional to k. Per agent, the side of a square varies by the
+    // square root of the range of k, and a share or the side of a cube by more. The limit lies halfway to that.
+    let limit = spread(rows.clone().map(|(k, _)| k)).powf(0.25);
+    spread(rows.map(|(k, amount)| amount / k)) <= limit.max(MAX_SPREAD)
 }
 
 /// Each row is a number of agents and an amount.
 fn is_proportional(rows: impl Iterator<Item = (f64, f64)> + Clone) -> bool {
-    let shares = rows.map(|(k, amount)| amount / k);
-    shares.clone().fold(0.0, f64::max) <= MAX_SPREAD * shares.fold(f64::MAX, f64::min)
+    spread(rows.map(|(k, amount)| amount / k)) <= MAX_SPREAD
 }

@@ -1,7 +1,7 @@
 //! Numbers as people type them, and tests of weak scaling.
 
-use althing_table::measurements::{Meaning, Measurements, Options, WORK};
-use althing_table::{Choice, Error};
+use althing_table::Error;
+use althing_table::measurements::{Meaning, Measurements, Options};
 
 use crate::read;
 
@@ -117,7 +117,7 @@ fn work_that_grows_with_the_team_is_refused() {
         let text = rows.fold(format!("ranks,{name},elapsed\n"), |text, ((k, time), amount)| {
             format!("{text}{k},{amount},{time}\n")
         });
-        read(text).is_err_and(|error| error.choice() == Some(Choice::Column(WORK)))
+        read(text).is_err_and(|error| matches!(error, Error::GrowingWork { .. } | Error::UnevenWork { .. }))
     };
     assert!(is_refused("voxels", [100, 200, 405]) && is_refused("problem size", [100, 126, 159]));
     assert!(
@@ -141,7 +141,8 @@ fn the_chosen_work_is_divided_by_the_run_time() {
     let in_millions = Measurements::read(b"size,p,time\n1M,1,8\n2M,2,10\n", &options).expect("it is read");
     assert_eq!(in_millions.points, [(1.0, 0.125), (2.0, 0.2)]);
     assert_eq!(in_millions.notes[0].text, "the work is counted in the unit `M`");
-    let share = Measurements::read(b"size,p,time\n100,1,8\n100,2,10\n", &options).expect("it is read");
-    assert!(share.warnings[0].text.contains("not proportional to k"));
+    let share = Measurements::read(b"size,p,time\n100,1,8\n100,2,10\n", &options);
+    assert_eq!(share, Err(Error::UnevenWork { name: "size".into() }));
+    assert!(Measurements::read(b"size,p,time\n1000,1,8\n9261,8,10\n", &options).is_ok(), "a grid is rounded");
     assert!(Measurements::read(b"size,p,ops/s\n100,1,8\n200,2,10\n", &options).is_err());
 }

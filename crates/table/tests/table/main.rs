@@ -4,6 +4,7 @@ mod agents;
 mod examples;
 mod informal;
 mod layouts;
+mod neighbours;
 mod series;
 
 use althing_table::Error;

@@ -29,19 +29,23 @@ fn two_versions_are_refused_by_their_column() {
 }
 
 #[test]
-fn series_that_are_pooled_get_a_warning() {
-    for (name, labels, times, words) in [
-        (
-            "host",
-            ["a", "b"],
-            [104, 54, 35, 31],
-            "`host` (`a`, `b`) were pooled, although they differ by up to 4%",
-        ),
-        ("run", ["1", "2"], [200, 110, 70, 60], "up to 100%"),
-    ] {
-        let found = read(scans(name, labels, times)).expect("they are pooled");
-        assert!(found.points.len() == 8 && found.warnings[0].text.contains(words), "{found:?}");
+fn only_series_that_agree_are_pooled() {
+    let found = read(scans("host", ["a", "b"], [104, 54, 35, 31])).expect("they are pooled");
+    assert_eq!(found.points.len(), 8);
+    let note = "`host` (`a`, `b`) were pooled, because they differ by at most 4%";
+    assert!(found.notes.iter().any(|found| found.text.contains(note)), "{found:?}");
+
+    for (name, labels, times) in
+        [("host", ["a", "b"], [100, 55, 35, 35]), ("run", ["1", "2"], [200, 110, 70, 60])]
+    {
+        assert!(matches!(read(scans(name, labels, times)), Err(Error::SeveralSeries { .. })), "{name}");
     }
+}
+
+#[test]
+fn two_workloads_are_refused_by_their_name_even_if_their_curves_join() {
+    let refused = read("workload,clients,tps\nwrite,1,100\nwrite,2,180\nread,4,390\nread,8,700\n");
+    assert!(matches!(refused, Err(Error::SeveralSeries { name, .. }) if name == "workload"));
 }
 
 #[test]
@@ -59,6 +63,25 @@ proptest! {
     #![proptest_config(ProptestConfig {
         cases: sized(24, 10_000), failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default()
     })]
+
+    /// The second series begins at any k, so the two share all, some or none.
+    #[test]
+    fn series_are_refused_wherever_they_lie_but_the_parts_of_one_series_are_read(
+        name in select(vec!["test", "mode", "Last"]),
+        (first, start, second) in (2..6_u32).prop_flat_map(|first| (Just(first), 0..=first, 1..5_u32)),
+        factor in prop_oneof![4.0..20.0_f64, 0.05..0.15_f64],
+    ) {
+        let table = |name: &str, factor: f64| {
+            let row = |label, factor, power: u32| format!("{label},{},{:.1}\n", 1 << power, factor * f64::from(300 + 100 * power));
+            let updates = (0..first).map(|power| row("update", 1.0, power));
+            let selects = (start..start + second).map(|power| row("select", factor, power));
+            format!("{name},clients,tps\n{}", updates.chain(selects).collect::<String>())
+        };
+
+        let refused = read(table(name, factor));
+        prop_assert!(matches!(&refused, Err(Error::SeveralSeries { name: found, .. }) if found == name), "{:?}", refused);
+        prop_assert!(read(table("placement", 1.0)).is_ok());
+    }
 
     #[test]
     fn series_are_refused_and_repetitions_are_read(

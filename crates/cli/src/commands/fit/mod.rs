@@ -14,6 +14,7 @@ use althing_check::cli::Verdict;
 use althing_table::Error;
 use althing_table::fitted::Fitted;
 use althing_table::measurements::{AGENTS, Meaning, Measurements, Options, VALUE, WORK};
+use althing_table::text::quoted;
 use clap::{Args, ValueEnum};
 
 use crate::choices::{ColumnFlags, Decimal, with_flag, with_flags};
@@ -31,6 +32,10 @@ The law:
   kappa   coherency: the cost per pair of agents (0 or more)
 
   Throughput peaks at k = sqrt((1 - sigma) / kappa). If kappa is 0, there is no peak and this is Amdahl's law.
+
+The answer:
+  The first line names the best team if the rows prove a peak. Otherwise it names the smallest measured team
+  within 5% of the best measured one. Each team counts with the median of its rows.
 
 Measurements:
   threads,seconds
@@ -51,6 +56,8 @@ Measurements:
 
   If the job grows with k (weak scaling), name its size with --work-column. X is then the work per unit of time.
 
+  If k is only part of a label, such as `make -j 4`, name that column with --k-column.
+
   Rows with the same k are repetitions. If a column such as `version` divides them into series that differ,
   the table is refused: fit one series at a time.
 
@@ -67,8 +74,9 @@ Statistics:
   so the interval is that of sigma. You get a single fraction only if both ends of the interval are within a
   factor of two of it, and otherwise the range.
 
-  Warnings name conclusions that the measurements do not support. You also get one if the law misses a row
-  by more than a quarter, or fits exactly: the table may have been misread.
+  Warnings name rows that were left out, and conclusions of the law that the measurements do not support. If
+  the law misses a tenth of the team sizes by more than a quarter, you get only the measured team. If such
+  rows do not even lie on one curve, the table is refused.
 
 Examples:
   althing fit examples/data/specsdm91.csv --plot law.svg     measurements with a peak
@@ -76,7 +84,7 @@ Examples:
   althing fit examples/data/build-times.csv                  run times
 
 Exit codes:
-  0  the law was fitted, with or without warnings
+  0  there is an answer, with or without warnings
   2  wrong usage or input";
 
 #[derive(Args)]
@@ -134,7 +142,7 @@ impl FitArgs {
 pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
     let bytes = files::read(&args.data)?;
     let data = Measurements::read(&bytes, &args.options());
-    let data = data.map_err(|error| files::file_error(&args.data, with_remedy(&error, &bytes, args)))?;
+    let data = data.map_err(|error| files::file_error(&args.data, with_remedy(&error, args)))?;
     let fitted = Fitted::new(&data).map_err(|refusal| {
         // The warnings may explain the error. For example, dropping failed runs can leave too few rows.
         let causes: Vec<_> = [refusal].into_iter().chain(data.warnings.iter().cloned()).collect();
@@ -153,21 +161,26 @@ pub fn run(args: &FitArgs) -> Result<Verdict, CommandError> {
 }
 
 /// The message of an error in the table, followed by what the user can do about it.
-fn with_remedy(error: &Error, bytes: &[u8], args: &FitArgs) -> String {
+fn with_remedy(error: &Error, args: &FitArgs) -> String {
+    const OR_ADD: &str = "or add the column if it is missing";
     let message = with_flag(error, error.choice(), FLAGS);
-    if matches!(error, Error::GrowingWork { .. }) {
-        return format!("{error}, or else name it with --work-column COLUMN");
-    }
-    if !matches!(error, Error::NoColumn { role: AGENTS, .. }) {
-        return message;
-    }
 
-    // A command named `threads=4` has the number of agents, but one named `size=4` does not. Only the user can tell.
-    let mut options = args.options();
-    options.agents = Some("command".into());
-    if Measurements::read(bytes, &options).is_ok() {
-        format!("{error}; if the commands are named after it, choose with --k-column command")
-    } else {
-        format!("{message}, or add the column if it is missing")
+    match error {
+        Error::GrowingWork { .. } => {
+            let instead = if args.meaning.is_some() { " instead of --as" } else { "" };
+            format!("{error}, or else name it with --work-column COLUMN{instead}")
+        }
+        Error::NoColumn { role: AGENTS, .. } => format!("{message}, {OR_ADD}"),
+        Error::AgentsInLabel { name, place, label, .. } => {
+            // The flag can be pasted into any shell.
+            let is_one_word = name.chars().all(|char| char.is_alphanumeric() || char == '_');
+            let column = if is_one_word { name.clone() } else { place.to_string() };
+            format!(
+                "{error}; if the number that varies in labels such as {} counts the agents, choose with --k-column \
+                 {column}; otherwise choose another column, {OR_ADD}",
+                quoted(label)
+            )
+        }
+        _ => message,
     }
 }

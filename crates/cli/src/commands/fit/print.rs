@@ -36,6 +36,8 @@ pub fn json(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), 
         "kind": "fit", "data": args.data.display().to_string(), "rows": data.points.len(),
         "lambda": coefficient(&fit.lambda), "sigma": coefficient(&fit.sigma), "kappa": coefficient(&fit.kappa),
         "peak": peak, "peak_interval": peak_interval, "limit": fit.usl.limit(),
+        "law_fits": fitted.law_fits, "peak_proved": fitted.is_peak_proved,
+        "smallest_near": {"k": fitted.smallest_near.k, "throughput": fitted.smallest_near.throughput},
         "ssr": fit.ssr, "degrees_of_freedom": fit.degrees_of_freedom, "r_squared": fit.r_squared, "aicc": fit.aicc,
         "residuals": fit.residuals,
         "choice": {
@@ -52,7 +54,7 @@ pub fn json(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), 
 }
 
 pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<(), CommandError> {
-    let (fit, mut out) = (&fitted.fit, stdout());
+    let mut out = stdout();
     let least = data.points.iter().map(|(k, _)| *k).fold(f64::INFINITY, f64::min);
     let path = one_line(&args.data.display().to_string());
     write_answer(&mut out, data, fitted)?;
@@ -60,6 +62,22 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
     writeln!(out, "read {}", data.reading())?;
     with_flags(&data.notes, FLAGS).iter().try_for_each(|note| writeln!(out, "{note}"))?;
 
+    if fitted.law_fits {
+        write_law(&mut out, data, fitted)?;
+    } else {
+        writeln!(out, "\nlaw: none fits\nserial fraction: {}", answer::serial_fraction(fitted))?;
+    }
+
+    // The warnings about the table are already below the answer.
+    let mut warnings = fitted.warnings.clone();
+    warnings.retain(|warning| !data.warnings.contains(warning));
+    write_warnings(&mut out, &warnings)?;
+    Ok(())
+}
+
+/// The coefficients, what follows from them, and the statistics of the fit.
+fn write_law(out: &mut impl Write, data: &Measurements, fitted: &Fitted) -> io::Result<()> {
+    let fit = &fitted.fit;
     writeln!(out, "\nlaw: {}", choice(fit))?;
     writeln!(out, "{}\n", by_chosen_law(data, fitted).join("\n"))?;
 
@@ -104,15 +122,10 @@ pub fn tables(args: &FitArgs, data: &Measurements, fitted: &Fitted) -> Result<()
     if fit.kappa.estimate.is_some() {
         writeln!(out, "{}", without_kappa(fit))?;
     }
-
-    // The warnings about the table are already below the answer.
-    let mut warnings = fitted.warnings.clone();
-    warnings.retain(|warning| !data.warnings.contains(warning));
-    write_warnings(&mut out, &warnings)?;
     Ok(())
 }
 
-/// The best team, and the rows that were left out or pooled.
+/// The best team, and the rows that were left out.
 fn write_answer(out: &mut impl Write, data: &Measurements, fitted: &Fitted) -> io::Result<()> {
     writeln!(out, "{}", answer::best_team(fitted, data.most()))?;
     write_warnings(out, &data.warnings)
@@ -144,7 +157,7 @@ fn peak(fitted: &Fitted) -> String {
 fn by_chosen_law(data: &Measurements, fitted: &Fitted) -> Vec<String> {
     let fit = &fitted.fit;
     let law = fit.chosen_law().run_time();
-    let serial = format!("serial fraction: {}", SerialFraction::of(fit));
+    let serial = format!("serial fraction: {}", answer::serial_fraction(fitted));
 
     match data.meaning {
         Meaning::Time => {

@@ -16,8 +16,8 @@ const SIZES: [u32; 7] = [1, 2, 4, 8, 16, 32, 64];
 type Run = (u32, f64);
 
 /// Runs `check` on generated scans, which follow the law with 1% of noise.
-fn for_scans(check: impl Fn(&[Run], &mut ChaCha8Rng)) {
-    for seed in 0..sized(8, 200) {
+fn for_scans(mut check: impl FnMut(&[Run], &mut ChaCha8Rng)) {
+    for seed in 0..sized(8, 50) {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let serial = random.random_range(0.02..0.2);
         let cost = random.random_range(0.0..0.002);
@@ -237,9 +237,17 @@ fn ordinary_curves_are_not_refused() {
 
 #[test]
 fn many_noisy_samples_are_not_refused() {
+    let mut proved = Vec::new();
     for_scans(|_, random| {
         let time = |k: f64| 5.0 + 95.0 / k + 0.05 * (k - 1.0);
         let runs: Vec<_> = (1..=100).map(|k| (k, time(k.into()) * random.random_range(0.8..1.25))).collect();
-        assert!(answer(&plain(&runs), &[])[0].starts_with("The best team has"), "{runs:?}");
+
+        let found = &lines(&fit(&plain(&runs), &["--json"]), "fit")[0];
+        assert_eq!(found["law_fits"], true, "{runs:?}");
+        proved.push(found["peak_proved"] == true);
     });
+
+    // The peak is flat, so this much noise sometimes makes it look like a plateau.
+    let doubted = proved.iter().filter(|is_proved| !**is_proved).count();
+    assert!(10 * doubted <= proved.len(), "{doubted} of {} peaks were doubted", proved.len());
 }

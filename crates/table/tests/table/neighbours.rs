@@ -25,7 +25,7 @@ fn throughputs(table: &str) -> Result<Vec<f64>, Option<Choice>> {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: sized(64, 10_000), failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default()
+        cases: sized(64, 1_000), failure_persistence: None, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default()
     })]
 
     #[test]

@@ -114,14 +114,14 @@ function drawTax({ teams, span }, agents, hasOwnTable) {
 }
 
 /** The server words the best team and the serial fraction, as `althing fit` does. */
-function drawFit({ points, curve, lambda, kappa, proved, best_team: headline, serial_fraction: serial, reading, notes, warnings, times, amdahl }, isOwnTable) {
+function drawFit({ points, curve, lambda, kappa, proved, law_fits: lawFits, best_team: headline, serial_fraction: serial, reading, notes, warnings, times, amdahl }, isOwnTable) {
   const range = ({ low, high }) => `${rounded(low)} to ${rounded(high)}`;
   const coefficient = (name, { value, estimate }) => figure(name, rounded(value), estimate ? range(estimate.interval) : 'at its bound');
   const [alone, cost] = times
     ? [figure('Work', rounded(times.work), 'time of one agent'), figure('Coordination', rounded(times.coordination_cost), 'time per further agent')]
     : [amdahl ? figure('One agent', rounded(1 / amdahl.work), 'throughput') : coefficient('One agent', lambda), coefficient('Cost per pair', kappa)];
   // Amdahl's law has no cost of coordination.
-  $('coefficients').replaceChildren(alone, amdahl ? '' : cost);
+  $('coefficients').replaceChildren(lawFits ? alone : '', lawFits && !amdahl ? cost : '');
   $('serial').replaceChildren(html('b', {}, 'Serial fraction:'), ` ${serial}.`);
 
   const otherNotes = notes.filter((note) => !warnings.includes(note));

@@ -5,7 +5,7 @@ use althing::coordination::laws::Load;
 use althing::coordination::numbers::Count;
 use althing::coordination::regimes::Job;
 use althing_table::fitted::Fitted;
-use althing_table::fitted::answer::{SerialFraction, best_team};
+use althing_table::fitted::answer::{best_team, serial_fraction};
 use althing_table::measurements::{Meaning, Measurements, Options, WORK};
 use althing_table::{Choice, DecimalMark, Note};
 use anyhow::{Result, anyhow, bail, ensure};
@@ -78,7 +78,8 @@ pub(super) fn fit(pasted: Pasted) -> Result<Value> {
         "curve": (0..=80).filter_map(predict).collect::<Vec<_>>(),
         "amdahl": (fit.chosen_law() != fit.usl).then(|| fit.chosen_law().run_time()),
         "best_team": best_team(&fitted, largest),
-        "serial_fraction": SerialFraction::of(fit).to_string(),
+        "serial_fraction": serial_fraction(&fitted),
+        "law_fits": fitted.law_fits,
         "lambda": fit.lambda,
         "kappa": fit.kappa,
         "proved": fitted.is_peak_proved,

@@ -159,7 +159,8 @@ def pack(model: cp_model.CpModel, problem: Problem, makespan: cp_model.IntVar) -
     for rank, choices in enumerate(does):
         model.add(sum(choices[: rank + 1]) == 1)
 
-    # The `extra` agents with the most tasks have at least `each + 1` on average, which are at best the shortest.
+    # The `extra` agents with the most tasks have at least `extra * (each + 1)` tasks between them.
+    # So their work is at least that of so many of the shortest tasks.
     each, extra = divmod(len(tasks), len(problem.speeds))
     shortest = tasks[len(tasks) - extra * (each + 1) :]
     model.add(extra * makespan >= sum(task.time for task in shortest))
@@ -205,7 +206,7 @@ def solve(problem: Problem, limit: float) -> Solution:
     solver = cp_model.CpSolver()
     solver.parameters.num_workers = 1
     solver.parameters.max_deterministic_time = limit
-    # Without these, one worker hardly raises the lower bound of a hard problem.
+    # Without these, a single thread hardly raises the lower bound of a hard problem.
     solver.parameters.binary_search_num_conflicts = 100
     solver.parameters.use_overload_checker_in_cumulative = True
     solver.parameters.use_timetable_edge_finding_in_cumulative = True

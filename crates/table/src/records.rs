@@ -131,7 +131,7 @@ pub(crate) fn is_rule(line: &str) -> bool {
     is_drawn && line.contains(['-', '=', '\u{2500}', '\u{2550}'])
 }
 
-/// Text that would give each column the name of its neighbour, such as a caption or a terminal's colour code.
+/// Text before the first `|` of a Markdown header, such as a caption. It would count as a cell, and shift all column names.
 fn text_before_header<'a>(header: &'a str, rule: &str) -> Option<&'a str> {
     let (text, _) = header.split_once('|')?;
     let has_outer_bar = rule.trim_start().starts_with('|') && bars(header) >= bars(rule);

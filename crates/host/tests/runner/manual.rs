@@ -24,7 +24,7 @@ async fn elect(id: u8, orchestrate: impl AsyncFn(u64)) -> Fallible<()> {
         result = election.lead(|lease| orchestrate(lease.token())) => result.map_err(Box::from),
         signal = told_to_stop() => signal.map_err(Box::from),
     };
-    election.shutdown().await?; // This hands over, so call it after an error too.
+    election.shutdown().await?; // This transfers the leadership, so call it after an error too.
     result
 }
 

@@ -91,7 +91,7 @@ function explain(error, before) {
   return ['bad', 'Refused:', `${error.message}.${advice}`, differsFrom(error.status === 409 ? undefined : before)];
 }
 
-/** Returns a function that tells whether a task differs from this one, or else from the first one that it gets. */
+/** Returns a function that tells whether a task differs from `before`. Without `before`, its first argument becomes the baseline. */
 function differsFrom(before) {
   // The reason why a task waits can change although the task does not.
   const content = (task) => JSON.stringify({ ...task, why: undefined });

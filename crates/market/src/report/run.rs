@@ -101,7 +101,8 @@ fn estimate_delays(task: &mut Task, retry_delay: Duration) {
     }
 }
 
-/// How many failures since the posting or a retry the task had after this many in all. `None` if it then needed a retry.
+/// Converts a task's total number of failures to the number since its posting or its preceding retry. `None` if that failure
+/// may have used the last attempt, so that the task then waited for a retry.
 fn backoff_step(task: &Task, failures: u32) -> Option<u32> {
     if failures > task.used_before_retry {
         return Some(failures - task.used_before_retry);

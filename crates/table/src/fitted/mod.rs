@@ -67,7 +67,7 @@ impl Fitted {
 
 /// The reader cannot recognise every wrong column or mixed series, but most of them fit too badly or too well.
 fn check_reading(fit: &Fit, teams: &[Team], law_fits: bool, data: &Measurements) -> Result<(), Note> {
-    // Among many teams, noise alone can break the curve. The law still fits those.
+    // Among many teams, noise alone can look like a valley. So the curve's shape is checked only if the law misses the rows.
     let broken_curve = if law_fits { None } else { shape::broken_curve(teams) };
     if let Some(text) = shape::scatter(teams).or(broken_curve) {
         return Err(Note::new(text, None));
@@ -133,7 +133,7 @@ impl Comparison {
 
 /// Says how the law misses the teams, unless it describes them.
 fn misses(fit: &Fit, teams: &[Team], data: &Measurements) -> Option<String> {
-    // Throughputs are fitted with equal errors, so even a good law is off by a large part of a small one.
+    // Throughputs are fitted without weights, so even a good law has large relative errors at low throughputs.
     let near = f64::from(NEAR_PERCENT) / 100.0 * teams::best_throughput(teams);
     let negligible = if is_timed(data) { 0.0 } else { near };
 

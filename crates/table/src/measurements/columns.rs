@@ -148,7 +148,7 @@ pub(super) fn other_values(
     table.columns().into_iter().filter(may_be_value).map(|column| table.label(column)).collect()
 }
 
-/// Reads columns only to compare them. If the decimal mark is ambiguous, a multiple is one with either mark.
+/// Reads columns only to compare them. Any decimal mark will do if it is ambiguous, because it scales a whole column.
 fn number_reader(table: &Table, options: &Options) -> impl Fn(usize) -> Option<Vec<f64>> {
     move |column| {
         let read = |mark| table.numbers((column, VALUE), &[], mark).ok();

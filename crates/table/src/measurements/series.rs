@@ -73,8 +73,8 @@ pub(super) fn check(table: &Table, used: &[usize], points: &[(f64, f64)]) -> Res
     Ok(notes)
 }
 
-/// Whether series differ that may share few k, or none. Their labels may also mark the parts of one series, as
-/// `one socket` and `two sockets` do, but then the throughput does not jump where the label changes.
+/// Whether the series differ, even if they have few team sizes in common. Their labels may also mark the parts of one
+/// series, as `one socket` and `two sockets` do, but then the throughput does not jump where the label changes.
 fn are_apart(name: &str, series: &BTreeMap<&str, Series>) -> bool {
     // A column with gaps has remarks. One with a new label for each k describes the teams.
     let scans = series.values().filter(|points| points.len() > 1).count();

@@ -87,8 +87,8 @@ pub(super) fn check_fixed(
 
 /// Whether the amounts are those of all agents together. Each row is a number of agents and an amount.
 fn is_total(rows: impl Iterator<Item = (f64, f64)> + Clone) -> bool {
-    // Grids are rounded, so a total is only roughly proportional to k. Per agent, the side of a square varies by the
-    // square root of the range of k, and a share or the side of a cube by more. The limit lies halfway to that.
+    // Grids are rounded, so a total is only roughly proportional to k. If k varies by a factor f and the column is the side
+    // of a square grid, `amount / k` varies by sqrt(f). Other wrong columns vary more. So the limit is the root of sqrt(f).
     let limit = spread(rows.clone().map(|(k, _)| k)).powf(0.25);
     spread(rows.map(|(k, amount)| amount / k)) <= limit.max(MAX_SPREAD)
 }

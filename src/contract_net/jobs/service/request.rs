@@ -40,8 +40,8 @@ pub enum Request {
     Counts,
     /// Gives the manager an input that may be lost or repeated, such as [`ManagerInput::Enrol`]. It gets no answer.
     Notify(ManagerInput),
-    /// Gives the service a message of this contractor, and gets no answer. A replica handles the inputs that arrive together
-    /// in one step, so the writes of many such messages travel to a follower in one `Append`.
+    /// Has the same effect as this message from this contractor, and gets no answer. With it, the leader's host can give its
+    /// replica many messages in one step, so that their writes travel to each follower in one `Append`.
     Relay(NodeId, Message),
 }
 

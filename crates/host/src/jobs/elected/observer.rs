@@ -21,7 +21,7 @@ use crate::runner::{self, Observer, Timers};
 
 type Core = runner::Core<Replica, PacketOf<Replica>>;
 
-/// The number of the requests that get no answer. Any number would do.
+/// The request id for all requests that get no answer. Any id would do.
 const UNANSWERED: u64 = 0;
 
 pub(super) struct ReplicaObserver {

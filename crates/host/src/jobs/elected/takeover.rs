@@ -85,7 +85,7 @@ mod tests {
         let mut raft = Raft::<u8>::restart(config, Default::default(), &mut out);
         let mut takeover = Takeover::new(timing);
 
-        // Each restart elects a leader for the next term. Only the sixth leader begins.
+        // Each restart elects a leader for the next term. Only the sixth leader gets as far as its first write.
         for (leader, leases) in [1, 2, 4, 8, 16, 16, 1].into_iter().enumerate() {
             raft = Raft::restart(config, raft.durable(), &mut out);
             raft.step(Event::Timer(Timer::Election), &mut out);

@@ -60,7 +60,7 @@ pub(super) fn find(positions: &Positions<'_>) -> Vec<Dependency> {
         let mut names = named_in(&positions.lines[position.lines.clone()]);
         for parent in &position.parents {
             let lines = &positions.lines[parent.clone()];
-            // Where a parent names its own steps, it says nothing about its first one.
+            // A parent's first open step inherits the parent's dependencies, except those on the parent's own steps.
             let own = context::number(lines[0]).map_or_default(|number| format!("{number}."));
             let is_own = |name: &Name| matches!(name, Name::Number(number) if number.starts_with(&own));
             names.extend(named_in(lines).into_iter().filter(|name| !is_own(name)));

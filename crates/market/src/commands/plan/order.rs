@@ -1,6 +1,7 @@
 //! Gives the tasks of a Markdown plan the order that the user has chosen.
 //!
-//! The plan's own words never make a task wait. They only lead to a refusal: if there is no choice, or if it contradicts them.
+//! The plan's own words never make a task wait. They only lead to a refusal: if `--order` is missing, or if `sequential` or
+//! `sections` would break a dependency that a task names. `--order none` overrides them all.
 
 use althing_table::text::quoted;
 use anyhow::{Result, bail, ensure};
@@ -107,8 +108,8 @@ fn describe(dependency: &Dependency, positions: &Positions<'_>) -> String {
 fn link(tasks: &mut [NewTask], stages: &[usize]) -> String {
     let sizes: Vec<_> = stages.chunk_by(usize::eq).map(<[_]>::len).collect();
 
-    // Tasks have no numbers until they are posted, so they need keys. These are random, or the server would take the
-    // tasks of another plan for these.
+    // Tasks have no numbers until they are posted, so they need keys. The keys are random, because the server treats a
+    // task with a known key as a repeated post.
     let plan = fastrand::u64(..1 << 48);
     let key = |index: usize| format!("plan-{plan:012x}-{}", index + 1);
     let mut previous = 0..0;

@@ -18,7 +18,7 @@ pub(super) struct Positions<'a> {
 
 pub(super) struct Position {
     pub(super) lines: Range<usize>,
-    /// The lines of the numbered items whose first open step it is.
+    /// The lines of each numbered parent, such as `2.`, for which this task is the first open step.
     pub(super) parents: Vec<Range<usize>>,
     /// The line at which its section begins. It never decreases from one task to the next.
     pub(super) section: usize,

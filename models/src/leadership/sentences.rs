@@ -86,8 +86,8 @@ pub(super) const OWN: &[(&str, &str)] = &[
     ),
     (
         "LeaderHandsOver",
-        "A leader that resigns or loses its majority tells all peers, and passes on its application's word \
-         that the work has stopped. Among equal priorities, its successor is the first volunteer since a heartbeat.",
+        "A leader that resigns or loses its majority tells all peers, names a successor (among equal \
+         priorities, the first volunteer since a heartbeat), and passes on that its work has stopped.",
     ),
     (
         "SuccessorStands",

@@ -56,13 +56,16 @@ mod tests {
 
     use super::*;
 
+    fn single_server() -> Config {
+        let members = Membership::new(NodeSet::first(1), NodeSet::EMPTY).unwrap();
+        Config::new(NodeId::outside(0), members)
+    }
+
     #[test]
     fn elections_wait_until_the_new_leader_has_written_or_a_lease_has_passed() {
         let timing = Timing::default();
-        let members = Membership::new(NodeSet::first(1), NodeSet::EMPTY).unwrap();
-        let config = Config::new(NodeId::outside(0), members);
         let mut out = Outbox::new();
-        let mut raft = Raft::<u8>::restart(config, Default::default(), &mut out);
+        let mut raft = Raft::<u8>::restart(single_server(), Default::default(), &mut out);
         let mut takeover = Takeover::new(timing);
         assert_eq!(takeover.postpone(Duration::ZERO), None);
 
@@ -79,15 +82,13 @@ mod tests {
     #[test]
     fn the_wait_doubles_with_each_leader_in_a_row_that_has_not_begun() {
         let timing = Timing::default();
-        let members = Membership::new(NodeSet::first(1), NodeSet::EMPTY).unwrap();
-        let config = Config::new(NodeId::outside(0), members);
         let mut out = Outbox::new();
-        let mut raft = Raft::<u8>::restart(config, Default::default(), &mut out);
+        let mut raft = Raft::<u8>::restart(single_server(), Default::default(), &mut out);
         let mut takeover = Takeover::new(timing);
 
         // Each restart elects a leader for the next term. Only the sixth leader gets as far as its first write.
         for (leader, leases) in [1, 2, 4, 8, 16, 16, 1].into_iter().enumerate() {
-            raft = Raft::restart(config, raft.durable(), &mut out);
+            raft = Raft::restart(single_server(), raft.durable(), &mut out);
             raft.step(Event::Timer(Timer::Election), &mut out);
             takeover.watch(&raft, Duration::ZERO);
             assert_eq!(takeover.deadline, Some(timing.lease() * leases));

@@ -78,7 +78,7 @@ fn the_style_of_predecessors_does_not_change_the_links() {
     }
 }
 
-/// The law: however a letter is set apart from the name, and however a cell lists the letters, the links are the same.
+/// The dependencies are the same for every punctuation after a task's letter, and for every way to list the letters.
 #[test]
 fn letters_are_codes() {
     let styles = [

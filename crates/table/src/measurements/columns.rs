@@ -9,7 +9,7 @@ use crate::{DecimalMark, Error, Table, unit};
 
 /// How many rows are looked at to see whether a column has numbers.
 const SAMPLE_ROWS: usize = 50;
-/// One column is a multiple of another if their ratio varies by at most this factor. That allows for three digits.
+/// One column is a multiple of another if their ratio varies by at most this factor. That allows rounding to three digits.
 const MAX_ROUNDING: f64 = 1.01;
 /// In fewer rows, a column may be a multiple of another by chance.
 const MIN_MULTIPLES: usize = 3;

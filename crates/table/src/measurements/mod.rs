@@ -182,7 +182,7 @@ impl Measurements {
             read.count_work(&table, column, options.decimal_mark)?;
         }
 
-        // The other columns of hyperfine are statistics, and its commands have been checked.
+        // hyperfine's unused columns are only statistics, and its commands were already checked for several series.
         if !is_hyperfine {
             read.compare_unused(&table, &used, options)?;
         }

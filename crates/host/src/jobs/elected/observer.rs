@@ -46,7 +46,7 @@ impl ReplicaObserver {
         }
     }
 
-    /// Gives the replica the bids and results of this turn in one step. A step for each would send an `Append` for each.
+    /// Gives the replica the bids and results of this turn in one step, so that their writes share one `Append`.
     fn relay_waiting(&mut self, core: &mut Core) {
         let waiting = iter::from_fn(|| self.reception.intake.next());
         let requests: Inputs<_> =
